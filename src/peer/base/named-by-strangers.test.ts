@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { encode } from '../../bittorrent/bencode.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { SYSTEM_NETWORK } from '../discovery/network/machine-network.ts';
 import { peersOfLink } from '../discovery/peers-of-link.ts';
 import { announceTo } from '../discovery/testing/announce-to.ts';
 import { AnnouncedTestContent } from '../discovery/testing/test-content.ts';
@@ -15,19 +16,21 @@ import { clusterMayTellOf, mayAdvertise, mayTellOf, refusalToAsk, refusalToFetch
 // The private one is unlikely to be this machine's own.
 const [HERE, NEAR, FAR] = ['127.0.0.1', '192.168.213.77', '192.0.2.1'];
 
+const KEY = '0123456789abcdefghij0123';
+
 /** Whether a tracker with this path is contacted at a loopback address, a private one, and on the internet. */
 const PATHS: [path: string, here: boolean, near: boolean, far: boolean][] = [
   ['/announce', true, true, true],
   ['/announce?passkey=0123abcd', true, true, true],
-  ['/0123abcd/announce', false, true, true],
-  ['/announce.php?passkey=0123abcd', false, true, true],
+  ['/0123abcd/announce', true, true, true],
+  [`/announce/${KEY}`, true, true, true],
+  ['/announce.php?passkey=0123abcd', true, true, true],
   ['/announce?do=delete', false, false, true],
   ['/announce?passkey=1&do=delete', false, false, true],
+  [`/admin?do=delete&key=${KEY}`, false, false, true],
+  ['/admin', false, false, true],
   ['/reboot.cgi/announce', false, false, true],
   ['/a/b/announce', false, false, true],
-  ['/announce/x', false, false, true],
-  ['/announcement', false, false, true],
-  ['//announce', false, false, true],
   ['/', false, false, true],
 ];
 
@@ -120,7 +123,7 @@ async function service(): Promise<AsyncDisposable & { readonly port: number; rea
 /** Announces until a tracker replies or is refused. */
 async function announce(url: string, options: AnnounceOptions = {}): Promise<AnnouncedTestContent> {
   const lookUp = async () => [{ address: '127.0.0.1', family: 4 }];
-  const client = new TrackerClient({ lookUp });
+  const client = new TrackerClient({ machine: { ...SYSTEM_NETWORK, lookUp } });
   const content = new AnnouncedTestContent(6881);
   announceTo(client, content, [[url]], content, options);
   await waitFor('an answer or a refusal', () => content.answers.length + content.failures.length > 0);
@@ -159,11 +162,25 @@ test('a service on this machine receives only announces, however a torrent write
   assert.deepEqual(asked, ['/announce', '/my/tracker?x=1']);
 });
 
-test('a UDP service on this machine receives no announce if the tracker URL has another path', async () => {
+test('a service on this machine gets an unusual announce URL only if it refuses /announce as a tracker does', async () => {
+  await using local = await service();
+  for (const path of [`/set?password=${KEY}`, `/reboot/${KEY}`, '/announcement']) {
+    const { failures } = await announce(`http://127.0.0.1:${local.port}${path}`);
+    assert.equal(failures[0]?.code, 'NOT_ALLOWED', path);
+  }
+  assert.deepEqual(new Set(local.asked), new Set(['/announce']));
+});
+
+test('a UDP service on this machine gets the path of a URL only after it has answered as a tracker', async () => {
   await using tracker = await TestUdpTracker.open();
-  const { failures } = await announce(`udp://127.0.0.1:${tracker.port}/admin`);
-  assert.deepEqual([failures[0]?.code, tracker.heard], ['NOT_ALLOWED', []]);
-  assert.equal((await announce(`udp://127.0.0.1:${tracker.port}`)).answers.length, 1);
+  assert.equal((await announce(`udp://127.0.0.1:${tracker.port}/sq/${KEY}`)).answers.length, 1);
+  assert.deepEqual(
+    tracker.heard.slice(0, 2).map(({ kind, urlData }) => [kind, urlData]),
+    [
+      ['connect', undefined],
+      ['announce', `/sq/${KEY}`],
+    ],
+  );
 });
 
 test('a web seed may have any URL on the internet, and only a plain path on this machine or in a private network', () => {

@@ -1,4 +1,5 @@
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { PASSKEY_PATTERN } from '../../bittorrent/tracker-target.ts';
 import { addressKind, isIpv4LinkLocal, isOwnAddress } from '../../net/address-kind.ts';
 
 /**
@@ -7,14 +8,17 @@ import { addressKind, isIpv4LinkLocal, isOwnAddress } from '../../net/address-ki
  *
  * | the place is                            | a torrent's tracker there | a redirect there, by a tracker | a peer there, named by   |
  * |-----------------------------------------|---------------------------|--------------------------------|--------------------------|
- * | HERE: a loopback address                | only `/announce`          | on this machine                | this machine             |
- * | NEAR: private, or this machine's own    | only an announce path     | here or near                   | here or near; a cluster  |
+ * | HERE: a loopback address                | only an announce URL      | on this machine                | this machine             |
+ * | NEAR: private, or this machine's own    | only an announce URL      | here or near                   | here or near; a cluster  |
  * | FAR: all of the internet                | yes                       | anywhere                       | anybody                  |
  * | nowhere: 0.0.0.0, multicast, reserved   | no                        | no                             | nobody                   |
  *
- * Announce paths are `/announce`, `/KEY/announce` and the same with `.php`. For HERE and NEAR, the URL may have no query except
- * `?passkey=KEY`, and no user name. The check applies to the address after the look-up, and the connection uses that same
- * address.
+ * The usual announce URLs are `/announce`, `/KEY/announce` and `/announce/KEY`, also with `.php` or `?passkey=KEY`. Operators can
+ * name further shapes (`announce-shapes.ts`). Such a URL is requested only after its server has answered `/announce` as a tracker,
+ * and its query may hold only a passkey and the word `announce`. Neither kind may have a user name. A UDP tracker may have any path,
+ * because it gets the path only after it has answered a connect request.
+ *
+ * The checks apply to each address after the look-up, and the connection uses that same address.
  *
  * A web seed serves files, so it may have any path. HERE and NEAR, its URL may have no query and no user name, and its address may not be
  * IPv4 link-local, where cloud machines keep their credentials. Web servers may redirect as trackers may.
@@ -47,10 +51,18 @@ export function refusalToAsk(request: TrackerRequest, address: string, redirecte
     return `${where}, and the tracker that redirects there is not`;
   }
   if (distance === FAR) return undefined;
-  const path = redirectedBy === undefined ? request.path : request.path.replace(/\?.*$/s, '');
-  const hasNone = request.protocol === 'udp' && (path === '' || path === '/');
-  if (!request.namesUser && (hasNone || ANNOUNCE_PATHS[distance].test(path))) return undefined;
-  return `${where}, where a torrent may only name a tracker whose path is /announce`;
+  const { protocol, path, namesUser } = request;
+  const isAnnounce =
+    redirectedBy === undefined
+      ? USUAL_ANNOUNCE.test(path) || isOtherAnnounce(path)
+      : USUAL_ANNOUNCE.test(path.replace(/\?.*$/s, ''));
+  if (!namesUser && (protocol === 'udp' || isAnnounce)) return undefined;
+  return `${where}, where a torrent may only name a tracker with an announce URL, such as /announce`;
+}
+
+/** Returns whether the server of a URL that `refusalToAsk` allows must first show that it is a tracker. */
+export function needsProofOfTracker({ protocol, path }: TrackerRequest, address: string): boolean {
+  return protocol !== 'udp' && distanceOf(address) !== FAR && !USUAL_ANNOUNCE.test(path);
 }
 
 /**
@@ -98,11 +110,23 @@ export function mayAdvertise(host: string, sender: string): boolean {
   return !isIpv4LinkLocal(host) && (distance === NEAR || (distance === FAR && distanceOf(sender) === FAR));
 }
 
-const ANNOUNCE_PATHS = {
-  [HERE]: /^\/announce(?:\?passkey=[\w-]+)?$/,
-  // The key may contain no dot, so that it cannot be the name of a script.
-  [NEAR]: /^(?:\/[\w-]+)?\/announce(?:\.php)?(?:\?passkey=[\w-]+)?$/,
-};
+/** A key may contain no dot, so that it cannot be the name of a script. */
+const USUAL_ANNOUNCE = new RegExp(
+  `^/(?:[\\w-]+/)?announce(?:\\.php)?(?:/${PASSKEY_PATTERN})?/?(?:\\?passkey=[\\w-]+)?$`,
+);
+const ANNOUNCE_START = /^\/+a(?:nn|$)/;
+const PASSKEY = new RegExp(PASSKEY_PATTERN);
+const PASSKEY_FIELD = new RegExp(`^[\\w.-]+=${PASSKEY_PATTERN}$`);
+const ACTION_FIELD = /^[\w.-]+=announce$/;
+
+/** Returns whether this may be a further shape of announce URL. Its query cannot hold a command with arguments. */
+function isOtherAnnounce(target: string): boolean {
+  const [path, ...queries] = target.split('?');
+  const fields = queries.flatMap((query) => query.split('&')).filter((field) => field !== '');
+  const others = fields.filter((field) => !ACTION_FIELD.test(field));
+  if (others.length === 0) return ANNOUNCE_START.test(path) || PASSKEY.test(path);
+  return others.length === 1 && PASSKEY_FIELD.test(others[0]);
+}
 
 /** Returns undefined if no host can have this address. */
 function distanceOf(host: string): Distance | undefined {

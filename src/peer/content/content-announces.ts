@@ -136,7 +136,7 @@ export class ContentAnnounces {
     }
     const turn = content.state === 'seeding' ? this.#notBefore : undefined;
     this.#presence.setPresent(
-      { tiers: content.tiers, everyTier: this.#isFromLink, areTyped: this.#areTrackersTyped, turn },
+      { tiers: content.tiers, areTyped: this.#areTrackersTyped, turn },
       {
         peers: (peers, { kind }) => {
           if (kind !== 'tracker' && this.#neighbours?.areEnough) this.#neighbours.keepInReserve(peers);

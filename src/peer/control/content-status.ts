@@ -4,6 +4,7 @@ import { lacksOf } from '../base/lacks.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Receipt } from '../paths/entry-record.ts';
 import type { ContentStatus, TakenStatus } from './peer-control.ts';
+import { trackerStatuses } from './tracker-statuses.ts';
 
 const MAX_TAKEN_LISTED = 100;
 
@@ -53,6 +54,7 @@ export function contentStatus(
   const filled = filler?.meter;
   const compression = connections?.compression;
   const webSeeds = connections?.webSeeds?.statuses();
+  const trackers = trackerStatuses(content.tiers, announcing?.trackers);
   const lacks = download ? lacksOf(download) : [];
   return {
     id,
@@ -93,6 +95,7 @@ export function contentStatus(
     trackerError: announcing?.failure?.message ?? null,
     ...(announcing?.failure?.code === 'NO_TRACKER' && content.tiers.length === 0 && { isWithoutTracker: true }),
     trackerWarning: announcing?.warning ?? null,
+    ...(trackers.length > 0 && { trackers }),
     wrongPieces: judge?.wrongPieces ?? 0,
     wrongFrom: judge?.lastFault ? formatEndpoint(judge.lastFault.peer) : null,
     ...(update && { update }),

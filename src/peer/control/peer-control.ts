@@ -158,6 +158,8 @@ export interface ContentStatus {
   /** True if `trackerError` only says that the network has no tracker. The content needs none. */
   readonly isWithoutTracker?: boolean | undefined;
   readonly trackerWarning: string | null;
+  /** The trackers of its torrent or link, and the cluster once that has answered. Missing if there are none. */
+  readonly trackers?: TrackerStatus[] | undefined;
   /** Pieces that arrived with wrong data, and HOST:PORT of the last peer that sent one. */
   readonly wrongPieces: number;
   readonly wrongFrom: string | null;
@@ -349,6 +351,29 @@ export interface FollowerStatus {
   readonly reason?: string;
   /** Unix time in milliseconds. */
   readonly lastSeen: number;
+}
+
+/** What a tracker has last said about a content. Times are Unix time in milliseconds. */
+export interface TrackerStatus {
+  /** Anything that may be a passkey is replaced by `***`. */
+  readonly url: string;
+  /** True for the cluster that this peer has found or was given. */
+  readonly isCluster?: boolean | undefined;
+  /**
+   * `working` and `failed` tell how the last announce ended. `asking`: the first one has not ended yet. `unused`: the
+   * content is paused, or another tracker is used in its place.
+   */
+  readonly state: 'unused' | 'asking' | 'working' | 'failed';
+  /** Why it failed, or its warning. */
+  readonly message: string | null;
+  /** The number of addresses in its last reply. */
+  readonly peers: number | null;
+  /** The size of the swarm, as its last reply states it. */
+  readonly seeders: number | null;
+  readonly leechers: number | null;
+  readonly lastAnnounce: number | null;
+  /** null while it is being asked, and if no announce is planned. */
+  readonly nextAnnounce: number | null;
 }
 
 /** A web server that has the files of a content. */

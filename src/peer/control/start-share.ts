@@ -58,7 +58,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
       ? paths.watch(path, { ...common, trackers })
       : paths.share(path, {
           ...common,
-          trackers: trackers.length > 0 ? [trackers] : [],
+          trackers: trackers.map((url) => [url]),
           isPrivate,
           areCopies,
           isUpdate: order !== undefined && order.mode !== 'plain',

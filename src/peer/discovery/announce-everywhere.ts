@@ -24,6 +24,7 @@ const NOBODY_TO_ASK: AnnouncingStatus = {
   leechers: undefined,
   warning: undefined,
   failure: new TrackerError('NO_TRACKER', 'the content names no tracker'),
+  trackers: [],
 };
 
 /**
@@ -56,12 +57,15 @@ export class AnnouncingEverywhere implements Announcing {
     this.#elsewhere = ways.filter((way) => way !== undefined).map((way) => way.announce(content, events));
   }
 
-  /** The status of the trackers that are doing best, with the warning of any. */
+  /** The status of the tracker that knows the most peers, or else of one that fails. It has the warning of any and the reports of all. */
   get status(): AnnouncingStatus {
     const all = [...this.#atTrackers, ...this.#elsewhere].flatMap(({ status }) => status ?? []);
     const living = all.filter(({ state }) => state !== 'stopped');
-    const best = living.find(({ failure }) => failure === undefined) ?? living[0] ?? all[0] ?? NOBODY_TO_ASK;
-    return { ...best, warning: living.find(({ warning }) => warning)?.warning };
+    const working = living.filter(isWorking).sort((a, b) => peersOf(b) - peersOf(a));
+    const failing = living.filter(({ failure }) => failure !== undefined);
+    const best = working[0] ?? failing.find(isRefused) ?? failing[0] ?? living[0] ?? all[0] ?? NOBODY_TO_ASK;
+    const warning = living.find((each) => each.warning)?.warning;
+    return { ...best, warning, trackers: living.flatMap(({ trackers }) => trackers) };
   }
 
   changed(): void {
@@ -98,4 +102,16 @@ export class AnnouncingEverywhere implements Announcing {
     });
     this.#events.switched?.();
   }
+}
+
+function isWorking({ failure, trackers }: AnnouncingStatus): boolean {
+  return failure === undefined && trackers.some(({ result }) => result && result.failure === undefined);
+}
+
+function peersOf({ seeders = 0, leechers = 0 }: AnnouncingStatus): number {
+  return seeders + leechers;
+}
+
+function isRefused({ failure }: AnnouncingStatus): boolean {
+  return failure?.code === 'REFUSED' || failure?.code === 'NOT_ALLOWED';
 }

@@ -111,23 +111,53 @@ export interface AnnouncingStatus {
   /** A message from the tracker to the user. */
   readonly warning: string | undefined;
   /** Why the last announce failed; undefined if it succeeded. */
-  readonly failure: TrackerError | undefined;
+  readonly failure: Pick<TrackerError, 'code' | 'message'> | undefined;
+  /** One for each of the trackers that it may ask. */
+  readonly trackers: readonly TrackerReport[];
+}
+
+/** What one tracker has said about a content. */
+export interface TrackerReport {
+  /** It may contain a passkey. */
+  readonly url: string;
+  readonly isCluster?: boolean;
+  readonly isAsking: boolean;
+  /** Undefined until an announce has ended. */
+  readonly result: AnnounceResult | undefined;
+  /** Undefined while it is being asked, while another tracker is used in its place, or if it wants no more announces. */
+  readonly nextUnixMs: number | undefined;
+}
+
+/** How an announce has ended. It has either a failure or the other fields. */
+export interface AnnounceResult extends Partial<Pick<AnnounceAnswer, 'seeders' | 'leechers' | 'warning'>> {
+  readonly unixMs: number;
+  readonly failure?: string;
+  /** The number of addresses in the reply. */
+  readonly peers?: number;
+}
+
+/** Leaves out the peers, which would take most of the memory of an idle content. */
+export function resultOf({ peers, seeders, leechers, warning }: AnnounceAnswer, unixMs: number): AnnounceResult {
+  return { unixMs, peers: peers.length, seeders, leechers, warning };
 }
 
 /** The fields of one announce. */
-export type AnnounceFields = Omit<HttpAnnounce, 'trackerId'>;
-export type AnnounceAnswer = Omit<HttpAnnounceReply, 'trackerId'>;
+export type AnnounceFields = HttpAnnounce;
+export type AnnounceAnswer = Omit<HttpAnnounceReply, 'trackerId'> & Partial<Pick<HttpAnnounceReply, 'trackerId'>>;
 
-/** How long to wait for one tracker. */
+/** How long to wait for a UDP tracker. */
 export interface Patience {
-  /** Timeout of the first datagram. It doubles with each further attempt. */
-  readonly firstMs: number;
-  /** Number of attempts before giving up. A request over TCP is one attempt. */
-  readonly attempts: number;
+  /** The wait after each copy of a request. */
+  readonly waitMs: number;
+  readonly copies: number;
 }
 
 /**
  * Sends an announce to one tracker.
  * @throws {TrackerError}
  */
-export type AskTracker = (fields: AnnounceFields, patience: Patience, signal: AbortSignal) => Promise<AnnounceAnswer>;
+export type AskTracker<Answer = AnnounceAnswer> = (
+  fields: AnnounceFields,
+  patience: Patience,
+  signal: AbortSignal,
+) => Promise<Answer>;

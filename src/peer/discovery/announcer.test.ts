@@ -47,6 +47,7 @@ function announcer(answer: () => Partial<AnnounceAnswer> | TrackerError, options
           ...next,
         };
       },
+      reports: () => [],
       stop: async () => {
         stops++;
       },

@@ -9,6 +9,7 @@ import {
   type AnnouncingStatus,
   type Leave,
   STOP_WITHIN_MS,
+  type TrackerReport,
 } from './announcement.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 
@@ -23,7 +24,15 @@ export const LONGEST_RETRY_MS = 30 * 60 * 1_000;
 /** The share of the time for `stop` that a tracker gets to acknowledge `completed`. The rest is for `stopped`. */
 const COMPLETED_SHARE = 2 / 3;
 
-/** Where each announce goes: the cluster, or the trackers of a content. */
+export interface NextAnnounce {
+  /** A time of `Clock.now`, and the same as Unix time. */
+  readonly atMs: number;
+  readonly unixMs: number;
+  /** True if the last announce has failed. */
+  readonly isRetry: boolean;
+}
+
+/** Where each announce goes: the cluster, or trackers of a content that replace each other. */
 export interface AnnounceRound {
   /** Announces once. The caller has received the peers when this resolves. @throws {TrackerError} */
   announce(signal: AbortSignal): Promise<AnnounceAnswer>;
@@ -31,6 +40,8 @@ export interface AnnounceRound {
   stop(leave: Leave): Promise<void>;
   /** Called when something changed here. If it was the network, trackers that could not be reached may answer now. */
   changed?(): void;
+  /** @param next undefined if no announce is scheduled */
+  reports(next: NextAnnounce | undefined): TrackerReport[];
 }
 
 export interface AnnouncerOptions {
@@ -39,6 +50,10 @@ export interface AnnouncerOptions {
   readonly alarms: Alarms;
   /** Minimum time between a reply and an announce requested by `morePeers`, if the tracker names none. */
   readonly gapMs: number;
+  /** Doubles that time with each such announce, so that a content that never finds enough peers returns to the interval. */
+  readonly doublesGap?: boolean;
+  /** The most time that `stop` takes if no announce was ever answered. */
+  readonly unansweredStopMs?: number;
   /**
    * While the content is incomplete and no peer is known, the next announce follows after this time. The wait doubles
    * each time, up to `longestLonelyMs`. By default, the usual interval applies.
@@ -61,12 +76,16 @@ export class Announcer implements Announcing {
   #cancelAlarm: (() => void) | undefined;
   #state: AnnouncingStatus['state'] = 'asking';
   #nextAtMs = 0;
-  #answer: AnnounceAnswer | undefined;
+  #nextUnixMs = 0;
+  #answer: Pick<AnnounceAnswer, 'seeders' | 'leechers' | 'warning' | 'minIntervalSeconds'> | undefined;
   #answeredAtMs = 0;
   #replies = 0;
   #failure: TrackerError | undefined;
   #failures = 0;
   #lonely = 0;
+  /** The replies in a row after which `morePeers` was called, and whether it was since the last one. */
+  #hungryReplies = 0;
+  #isHungry = false;
   /**
    * The replies since `counted` reported another number of leechers. Undefined if nobody has asked to meet them since.
    */
@@ -84,6 +103,8 @@ export class Announcer implements Announcing {
   }
 
   get status(): AnnouncingStatus {
+    const isScheduled = this.#state === 'waiting' && Number.isFinite(this.#nextAtMs);
+    const next = { atMs: this.#nextAtMs, unixMs: this.#nextUnixMs, isRetry: this.#failure !== undefined };
     return {
       state: this.#state,
       nextInMs: this.#state === 'waiting' ? Math.max(0, this.#nextAtMs - this.#scope.clock.now()) : 0,
@@ -91,6 +112,7 @@ export class Announcer implements Announcing {
       leechers: this.#answer?.leechers,
       warning: this.#answer?.warning,
       failure: this.#failure,
+      trackers: this.#round.reports(isScheduled ? next : undefined),
     };
   }
 
@@ -101,7 +123,8 @@ export class Announcer implements Announcing {
   }
 
   morePeers(): void {
-    this.#callSoon(1);
+    this.#isHungry = true;
+    this.#callSoon(this.#options.doublesGap ? 2 ** this.#hungryReplies : 1);
   }
 
   meetLeechers(connected: number): boolean {
@@ -131,7 +154,9 @@ export class Announcer implements Announcing {
   }
 
   stop(withinMs = STOP_WITHIN_MS): Promise<boolean> {
-    this.#stopped ??= this.#leave(withinMs).finally(this.#options.stopped);
+    const { unansweredStopMs = withinMs } = this.#options;
+    const limitMs = this.#replies === 0 ? Math.min(withinMs, unansweredStopMs) : withinMs;
+    this.#stopped ??= this.#leave(limitMs).finally(this.#options.stopped);
     return this.#stopped;
   }
 
@@ -150,8 +175,11 @@ export class Announcer implements Announcing {
     const { random } = this.#scope;
     try {
       const answer = await this.#round.announce(signal);
-      if (answer.warning && answer.warning !== this.#answer?.warning) events?.warned?.(answer.warning);
-      this.#answer = answer;
+      const { seeders, leechers, warning, minIntervalSeconds } = answer;
+      if (warning && warning !== this.#answer?.warning) events?.warned?.(warning);
+      this.#answer = { seeders, leechers, warning, minIntervalSeconds };
+      this.#hungryReplies = this.#isHungry ? this.#hungryReplies + 1 : 0;
+      this.#isHungry = false;
       this.#replies++;
       this.#answeredAtMs = this.#scope.clock.now();
       this.#failure = undefined;
@@ -181,10 +209,12 @@ export class Announcer implements Announcing {
     const ring = () => {
       if (this.#state === 'waiting') this.#scope.spawn((signal) => this.#announce(signal));
     };
+    const { clock } = this.#scope;
     this.#nextAtMs = atMs;
+    this.#nextUnixMs = Math.round(clock.unixMs() + atMs - clock.now());
     this.#cancelAlarm?.();
     // Changes of the same moment share one announce.
-    if (atMs <= this.#scope.clock.now()) queueMicrotask(ring);
+    if (atMs <= clock.now()) queueMicrotask(ring);
     else this.#cancelAlarm = this.#options.alarms.set(atMs, ring);
   }
 

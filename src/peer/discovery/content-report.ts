@@ -7,6 +7,8 @@ export interface AnnounceReport {
   readonly fields: AnnounceFields;
   /** True if the content was incomplete at the first announce and is complete now. */
   readonly isCompleted: boolean;
+  /** False while `left` is only a placeholder. */
+  readonly isSizeKnown: boolean;
 }
 
 export class ContentReport {
@@ -38,6 +40,7 @@ export class ContentReport {
         ...(numWant === undefined ? {} : { numWant }),
       },
       isCompleted: this.#wasIncomplete && left === 0,
+      isSizeKnown: left !== undefined,
     };
   }
 }

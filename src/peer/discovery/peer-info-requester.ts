@@ -5,7 +5,14 @@ import { shortened } from '../../bittorrent/repaired-paths.ts';
 import { Alarms } from '../../runtime/alarms.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { clusterMayTellOf } from '../base/named-by-strangers.ts';
-import type { AnnounceAnswer, AnnouncedContent, AnnounceEvents, Announcing } from './announcement.ts';
+import {
+  type AnnounceAnswer,
+  type AnnouncedContent,
+  type AnnounceEvents,
+  type AnnounceResult,
+  type Announcing,
+  resultOf,
+} from './announcement.ts';
 import { type AnnounceRound, Announcer } from './announcer.ts';
 import type { ContentsPage, ContentsQuery, InstanceFinder, ListedContent } from './cluster/cluster-api.ts';
 import { IDENTITY_TIMEOUT_MS } from './cluster/cluster-identity.ts';
@@ -238,6 +245,7 @@ export class PeerInfoRequester {
 
   #round(content: AnnouncedContent, events: AnnounceEvents): AnnounceRound {
     let tracker: PeerEndpoint | undefined;
+    let result: AnnounceResult | undefined;
     const report = new ContentReport(content, this.#scope.random);
     const account = new TrackerAccount(report, async (fields, _patience, signal) => {
       const { answer, from } = await this.#link.announce({ ...fields, content: description(content) }, signal);
@@ -252,13 +260,25 @@ export class PeerInfoRequester {
     });
     return {
       announce: async (signal): Promise<AnnounceAnswer> => {
-        const answer = await account.announce(UNLIMITED, signal);
+        const { clock } = this.#scope;
+        const answer = await account.announce(UNLIMITED, signal).catch((error: Error) => {
+          result = { unixMs: clock.unixMs(), failure: error.message };
+          throw error;
+        });
+        result = resultOf(answer, clock.unixMs());
         if (tracker) {
           const { host } = tracker;
           const allowed = answer.peers.filter((peer) => clusterMayTellOf(peer, host));
           events.peers(allowed, { kind: 'cluster', tracker });
         }
         return answer;
+      },
+      reports: (next) => {
+        // A network need not have a cluster.
+        const instance = tracker ?? this.tracker;
+        if (!instance) return [];
+        const url = `udp://${formatEndpoint(instance)}`;
+        return [{ url, isCluster: true, isAsking: next === undefined, result, nextUnixMs: next?.unixMs }];
       },
       stop: async (leave) => {
         if (this.#link.hasFoundAny) await account.stop(UNLIMITED, leave);
@@ -282,7 +302,7 @@ export class PeerInfoRequester {
 const clusterApi = () => import('./cluster/cluster-api.ts');
 
 /** Repeat requests until the cluster replies. */
-const UNLIMITED = { firstMs: Number.POSITIVE_INFINITY, attempts: Number.POSITIVE_INFINITY };
+const UNLIMITED = { waitMs: Number.POSITIVE_INFINITY, copies: Number.POSITIVE_INFINITY };
 
 /** Returns what the cluster may know. The name is shortened to what its list can hold. */
 function description({ name, size, publication }: AnnouncedContent): ContentQuery {

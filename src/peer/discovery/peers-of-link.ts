@@ -36,7 +36,7 @@ export async function peersOfLink(
       if (names.has(peer.host) && !wanted.has(peer.host)) return;
       const addresses = await addressesOf(peer.host, signal, lookUp, scope.clock).catch(ignoreTrackerError);
       if (!addresses) return;
-      const found = [...addresses.values()].map((host) => ({ host, port: peer.port }));
+      const found = addresses.map(({ address }) => ({ host: address, port: peer.port }));
       const allowed = found.filter((each) => mayTellOf(each, undefined));
       peers.push(...allowed);
       if (allowed.length < found.length) refused.push(peer);

@@ -241,7 +241,7 @@ export class ClusterSockets {
         throw error;
       });
       this.#failing.delete(host);
-      return [...addresses.values()].map((address) => ({ host: address, port }));
+      return addresses.map(({ address }) => ({ host: address, port }));
     });
     const targets: PeerEndpoint[] = [];
     for (const each of await Promise.allSettled(looked)) {

@@ -1,9 +1,9 @@
-import type { AddressFamily } from '../../../net/address.ts';
 import { type HttpTarget, httpRequest } from '../../../net/http/http-client.ts';
 import { HttpError, type HttpErrorCode } from '../../../net/http/http-error.ts';
 import { decompress, readBody } from '../../../net/http/reply-body.ts';
 import { withTimeLimits } from '../../../net/http/time-limits.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import type { HostAddress } from './tracker-address.ts';
 import { stopped, TrackerError, type TrackerErrorCode } from './tracker-error.ts';
 
 export const HTTP_TIMEOUT_MS = 30_000;
@@ -19,18 +19,13 @@ export interface HttpGetOptions {
   /** The address of the URL's host, if known. */
   readonly at?: HostAddress | undefined;
   /**
-   * Returns the address to which a redirect leads. By default, all redirects are followed.
+   * Returns the addresses to which a redirect may lead. By default, all redirects are followed.
+   * @param redirectedBy the address of the server that redirects
    * @throws {TrackerError} if the redirect must not be followed
    */
-  readonly follow?: ((to: URL, from: HostAddress | undefined, signal: AbortSignal) => Promise<HostAddress>) | undefined;
+  readonly follow?: ((to: URL, redirectedBy: string, signal: AbortSignal) => Promise<HostAddress[]>) | undefined;
   /** Trusted CA certificates in PEM format, instead of the system's. */
   readonly ca?: string | undefined;
-}
-
-/** The address of a host. */
-export interface HostAddress {
-  readonly family: AddressFamily;
-  readonly address: string;
 }
 
 export interface HttpReply {
@@ -43,16 +38,15 @@ export interface HttpReply {
  * @throws {TrackerError} UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
  */
 export async function httpGet(url: string, options: HttpGetOptions): Promise<HttpReply> {
-  const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca } = options;
+  const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca, at, follow } = options;
   const first = new URL(url);
-  // These change with each redirect.
+  // It changes with each redirect.
   let { host } = first;
-  let { at } = options;
   const get = async (signal: AbortSignal) => {
-    const guard = async (target: HttpTarget) => {
-      host = target.url.host;
-      if (target.redirectedBy !== undefined) at = await options.follow?.(target.url, at, signal);
-      return at && { addresses: [at] };
+    const guard = async ({ url, redirectedBy }: HttpTarget) => {
+      host = url.host;
+      const addresses = redirectedBy === undefined ? at && [at] : await follow?.(url, redirectedBy, signal);
+      return addresses && { addresses };
     };
     const request = { signal, headers: HEADERS, maxRedirects: MAX_REDIRECTS, guard, ca };
     const { status, response } = await httpRequest({ url: first }, request);

@@ -10,7 +10,7 @@ import { MAX_TRACKER_REPLY_BYTES } from '../../../bittorrent/http-tracker-client
 import { Scope } from '../../../runtime/scope.ts';
 import type { AnnounceFields } from '../announcement.ts';
 import { httpGet, MAX_REDIRECTS } from './http-get.ts';
-import { HttpTracker, type HttpTrackerOptions } from './http-tracker.ts';
+import { announceByHttp, type HttpTrackerOptions } from './http-tracker.ts';
 import { TEST_CERTIFICATE, TEST_KEY } from './testing/test-certificate.ts';
 
 const NEVER = new AbortController().signal;
@@ -41,7 +41,7 @@ test('returns peers of both families, intervals and our address, and sends the t
     { host: '2001:db8::1', port: 81 },
   ]);
   assert.deepEqual([answer.intervalSeconds, answer.minIntervalSeconds, answer.externalHost], [60, 30, '198.51.100.7']);
-  await tracker.announce(FIELDS, NEVER);
+  await tracker.announce({ ...FIELDS, trackerId: answer.trackerId }, NEVER);
   const [first, second] = server.asked;
   assert.match(first, /^\/announce\?passkey=x&info_hash=(%FF){20}&peer_id=A{20}&port=6881&.*event=started/);
   assert.doesNotMatch(first, /trackerid/);
@@ -180,6 +180,8 @@ async function serve(
   return { url, asked, close, [Symbol.asyncDispose]: close };
 }
 
-function trackerAt(url: string, options: Partial<HttpTrackerOptions> = {}): HttpTracker {
-  return new HttpTracker(url, undefined, { httpGet, scope: Scope.root(), ...options });
+function trackerAt(url: string, options: Partial<HttpTrackerOptions> = {}) {
+  const announce = (fields: AnnounceFields, signal: AbortSignal) =>
+    announceByHttp(url, fields, { httpGet, scope: Scope.root(), signal, ...options });
+  return { announce };
 }

@@ -5,52 +5,55 @@ import {
   parseAnnounceReply,
 } from '../../../bittorrent/http-tracker-client.ts';
 import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
-import type { HttpGetOptions, httpGet } from './http-get.ts';
+import type { HttpGetOptions, HttpReply, httpGet } from './http-get.ts';
 import { TrackerError } from './tracker-error.ts';
 
 /** Minimum retry time accepted from a tracker (BEP 31), so that a faulty one does not cause constant requests. */
 const LEAST_RETRY_SECONDS = 1;
 
-export interface HttpTrackerOptions extends Pick<HttpGetOptions, 'scope' | 'ca' | 'timeoutMs' | 'follow'> {
+export interface HttpTrackerOptions extends Omit<HttpGetOptions, 'maxBytes'> {
   readonly httpGet: typeof httpGet;
 }
 
-/** Announces one content to one address of an HTTP tracker (BEP 3, 7, 23, 24, 31). */
-export class HttpTracker {
-  readonly #url: string;
-  readonly #at: HttpGetOptions['at'];
-  readonly #options: HttpTrackerOptions;
-  /** The tracker ID, which the tracker wants back in later announces. */
-  #trackerId: Uint8Array | undefined;
-
-  /** @param at the address of the tracker's host */
-  constructor(url: string, at: HttpGetOptions['at'], options: HttpTrackerOptions) {
-    this.#url = url;
-    this.#at = at;
-    this.#options = options;
+/**
+ * Sends an announce to an HTTP tracker (BEP 3, 7, 23, 24, 31).
+ * @throws {TrackerError}
+ */
+export async function announceByHttp(
+  url: string,
+  fields: AnnounceFields,
+  options: HttpTrackerOptions,
+): Promise<AnnounceAnswer> {
+  const { status, body } = await get(announceUrl(url, fields), options);
+  try {
+    return parseAnnounceReply(body);
+  } catch (error) {
+    throw asTrackerError(error, status);
   }
+}
 
-  /** @throws {TrackerError} */
-  async announce(fields: AnnounceFields, signal: AbortSignal): Promise<AnnounceAnswer> {
-    const url = announceUrl(this.#url, {
-      ...fields,
-      ...(this.#trackerId === undefined ? {} : { trackerId: this.#trackerId }),
-    });
-    const { httpGet, ...options } = this.#options;
-    const { status, body } = await httpGet(url, {
-      ...options,
-      signal,
-      at: this.#at,
-      maxBytes: MAX_TRACKER_REPLY_BYTES,
-    });
-    try {
-      const { trackerId, ...answer } = parseAnnounceReply(body);
-      if (trackerId !== undefined) this.#trackerId = trackerId;
-      return answer;
-    } catch (error) {
-      throw asTrackerError(error, status);
-    }
+/**
+ * Returns whether the server of this URL refuses an empty request for `/announce` in the words of a tracker.
+ * @throws {TrackerError} as `httpGet`
+ */
+export async function isHttpTracker(url: string, options: HttpTrackerOptions): Promise<boolean> {
+  const { body } = await get(new URL('/announce', url).href, { ...options, follow: refuseRedirect });
+  try {
+    parseAnnounceReply(body);
+    return false;
+  } catch (error) {
+    if (error instanceof HttpTrackerError) return error.code === 'REFUSED';
+    throw error;
   }
+}
+
+function get(url: string, { httpGet, ...options }: HttpTrackerOptions): Promise<HttpReply> {
+  return httpGet(url, { ...options, maxBytes: MAX_TRACKER_REPLY_BYTES });
+}
+
+/** Another server cannot prove that this one is a tracker. */
+async function refuseRedirect(): Promise<never> {
+  throw new TrackerError('NOT_ALLOWED', 'the tracker is not asked: its server redirects requests for /announce');
 }
 
 function asTrackerError(error: unknown, status: number): unknown {

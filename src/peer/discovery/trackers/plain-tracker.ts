@@ -1,122 +1,133 @@
 import type { AddressFamily } from '../../../net/address.ts';
-import type { AnnounceAnswer, AskTracker, Leave, Patience } from '../announcement.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import {
+  type AnnounceAnswer,
+  type AnnounceFields,
+  type AnnounceResult,
+  type Leave,
+  type Patience,
+  resultOf,
+} from '../announcement.ts';
 import type { ContentReport } from '../content-report.ts';
+import { withoutPasskeys } from './masked-url.ts';
+import type { AnswerFrom, NamedTracker, TrackerAccess } from './tracker-access.ts';
 import { TrackerAccount } from './tracker-account.ts';
-import type { TrackerUrl } from './tracker-address.ts';
-import { TrackerError } from './tracker-error.ts';
+import type { HostAddress, TrackerUrl } from './tracker-address.ts';
+import { likeliest, TrackerError } from './tracker-error.ts';
 
-/** Creates the function that announces to one address of a tracker. */
-type WayTo = (url: TrackerUrl, family: AddressFamily, address: string) => AskTracker;
-
-export interface TrackerWays {
-  readonly wayTo: WayTo;
-  /** As in `tracker-address.ts`. */
-  readonly addressesOf: (host: string, signal: AbortSignal) => Promise<ReadonlyMap<AddressFamily, string>>;
-  /** Returns why an address of the tracker must not be used; undefined allows it. By default, all are allowed. */
-  readonly refusal?: ((url: TrackerUrl, address: string) => string | undefined) | undefined;
+/** What the trackers of one content share. */
+export interface TrackerOwner {
+  readonly report: ContentReport;
+  readonly access: Pick<TrackerAccess, 'locate' | 'announce'>;
+  readonly clock: Clock;
+  /** True if the user typed the URLs. */
+  readonly areTyped: boolean;
+  /** Is called for each reply to an announce, except `stopped`. */
+  answered(tracker: PlainTracker, reply: AnswerFrom): void;
 }
 
+/** The tracker, as it is reached by one IP version. */
 interface Contact {
-  readonly account: TrackerAccount;
-  /** Sends to the tracker's current address, which may change. */
-  ask: AskTracker;
-  address: string;
-  underWay: { readonly answer: Promise<AnnounceAnswer>; readonly isCompleted: boolean } | undefined;
+  readonly family: AddressFamily;
+  readonly account: TrackerAccount<AnswerFrom>;
+  /** Of the latest look-up. */
+  addresses: readonly HostAddress[];
+  underWay: { readonly answer: Promise<AnnounceAnswer>; readonly news: string } | undefined;
 }
 
 /**
- * Announces one content to one tracker, at one address per family. The tracker thus learns both addresses of this peer
- * and returns peers of both families (BEP 7). The first reply decides the result; peers from the other one are passed
- * on when it arrives.
+ * Announces one content to one tracker, once per IP version. The tracker thus learns both addresses of this peer and
+ * returns peers of both families (BEP 7). The first reply decides the result; peers from the other one are passed on
+ * when it arrives. Its errors and warnings contain no passkey.
  */
-export class PlainTracker {
+export class PlainTracker implements NamedTracker {
   readonly url: TrackerUrl;
-  readonly #report: ContentReport;
-  readonly #ways: TrackerWays;
-  readonly #onAnswer: (answer: AnnounceAnswer, address: string) => void;
-  readonly #contacts = new Map<AddressFamily, Contact>();
+  /** Of the last announce that has ended. */
+  result: AnnounceResult | undefined;
+  readonly #owner: TrackerOwner;
+  #contacts: readonly Contact[] = [];
+  #asking = 0;
+  /** The tracker wants it back in later announces. */
+  #trackerId: Uint8Array | undefined;
 
-  /** @param onAnswer also gets the tracker address that replied */
-  constructor(
-    url: TrackerUrl,
-    report: ContentReport,
-    ways: TrackerWays,
-    onAnswer: (answer: AnnounceAnswer, address: string) => void,
-  ) {
+  constructor(url: TrackerUrl, owner: TrackerOwner) {
     this.url = url;
-    this.#report = report;
-    this.#ways = ways;
-    this.#onAnswer = onAnswer;
+    this.#owner = owner;
+  }
+
+  get isTyped(): boolean {
+    return this.#owner.areTyped;
+  }
+
+  get isAsking(): boolean {
+    return this.#asking > 0;
   }
 
   /** @throws {TrackerError} if no address replied; the most informative of the errors */
   async announce(patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
-    return await firstWord((await this.#locate(signal)).map((contact) => this.#announceAt(contact, patience, signal)));
+    const { access, clock } = this.#owner;
+    this.#asking++;
+    try {
+      const families = Map.groupBy(await access.locate(this, signal), ({ family }) => family);
+      const contacts = Array.from(families, ([family, addresses]) => this.#contactAt(family, addresses));
+      const answer = await firstWord(contacts.map((contact) => this.#announceAt(contact, patience, signal)));
+      const warning = answer.warning && withoutPasskeys(answer.warning, this.url.href);
+      this.result = resultOf({ ...answer, warning }, clock.unixMs());
+      return { ...answer, warning };
+    } catch (error) {
+      if (!(error instanceof TrackerError) || signal.aborted) throw error;
+      const { code, retryAfterMs } = error;
+      const message = withoutPasskeys(error.message, this.url.href);
+      this.result = { unixMs: clock.unixMs(), failure: message };
+      throw message === error.message ? error : new TrackerError(code, message, { retryAfterMs });
+    } finally {
+      this.#asking--;
+    }
   }
 
   /** @throws {TrackerError} if the tracker may still list us */
   async stop(patience: Patience, leave: Leave): Promise<void> {
-    const all = [...this.#contacts.values()].map(({ account }) => account.stop(patience, leave));
-    // A failure at one address must not end the farewell at the other.
+    const all = this.#contacts.map(({ account }) => account.stop(patience, leave));
+    // A failure in one family must not end the farewell in the other.
     await Promise.allSettled(all);
     await Promise.all(all);
   }
 
   #announceAt(contact: Contact, patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
-    const { isCompleted } = this.#report.take();
+    const { isCompleted, isSizeKnown } = this.#owner.report.take();
+    const news = `${isCompleted} ${isSizeKnown}`;
     const { underWay } = contact;
-    // An announce that is still in flight already says everything, unless the download was completed since.
-    if (underWay?.isCompleted === isCompleted) return underWay.answer;
+    // An announce that is still in flight already says everything, unless there is news since.
+    if (underWay?.news === news) return underWay.answer;
     const before = underWay?.answer.catch(() => {}) ?? Promise.resolve();
     const answer = before
       .then(() => contact.account.announce(patience, signal))
-      .then((received) => {
-        this.#onAnswer(received, contact.address);
-        return received;
+      .then((reply) => {
+        this.#trackerId = reply.answer.trackerId ?? this.#trackerId;
+        this.#owner.answered(this, reply);
+        return reply.answer;
       })
       .finally(() => {
         if (contact.underWay?.answer === answer) contact.underWay = undefined;
       });
-    contact.underWay = { answer, isCompleted };
+    contact.underWay = { answer, news };
     return answer;
   }
 
-  async #locate(signal: AbortSignal): Promise<Contact[]> {
-    return [...(await this.#addresses(signal))].map(([family, address]) => {
-      const there = this.#contacts.get(family);
-      if (there === undefined) return this.#add(family, address);
-      if (there.address !== address) {
-        there.address = address;
-        there.ask = this.#ways.wayTo(this.url, family, address);
-      }
-      return there;
-    });
+  #contactAt(family: AddressFamily, addresses: readonly HostAddress[]): Contact {
+    const contact = this.#contacts.find((each) => each.family === family) ?? this.#add(family);
+    contact.addresses = addresses;
+    return contact;
   }
 
-  /** Returns the allowed addresses. @throws {TrackerError} NOT_ALLOWED if there are none; also like `addressesOf` */
-  async #addresses(signal: AbortSignal): Promise<ReadonlyMap<AddressFamily, string>> {
-    const allowed = new Map(await this.#ways.addressesOf(this.url.host, signal));
-    let refusal: string | undefined;
-    for (const [family, address] of allowed) {
-      const why = this.#ways.refusal?.(this.url, address);
-      if (why === undefined) continue;
-      refusal = why;
-      allowed.delete(family);
-    }
-    if (allowed.size === 0 && refusal !== undefined) {
-      throw new TrackerError('NOT_ALLOWED', `the tracker ${this.url.host} is not asked: ${refusal}`);
-    }
-    return allowed;
-  }
-
-  #add(family: AddressFamily, address: string): Contact {
-    const contact: Contact = {
-      account: new TrackerAccount(this.#report, (...asked) => contact.ask(...asked)),
-      ask: this.#ways.wayTo(this.url, family, address),
-      address,
-      underWay: undefined,
+  #add(family: AddressFamily): Contact {
+    const ask = (fields: AnnounceFields, patience: Patience, signal: AbortSignal) => {
+      const withId = this.#trackerId ? { ...fields, trackerId: this.#trackerId } : fields;
+      return this.#owner.access.announce(this, contact.addresses, withId, patience, signal);
     };
-    this.#contacts.set(family, contact);
+    const account = new TrackerAccount(this.#owner.report, ask);
+    const contact: Contact = { family, account, addresses: [], underWay: undefined };
+    this.#contacts = this.#contacts.concat(contact);
     return contact;
   }
 }
@@ -132,11 +143,3 @@ function firstWord(asked: readonly Promise<AnnounceAnswer>[]): Promise<AnnounceA
     Promise.any(asked).catch(({ errors }: AggregateError) => reject(likeliest(errors)));
   });
 }
-
-function likeliest(errors: readonly unknown[]): unknown {
-  const rank = (error: unknown) => (error instanceof TrackerError ? LIKELIEST.indexOf(error.code) : -1);
-  return errors.toSorted((a, b) => rank(a) - rank(b))[0];
-}
-
-/** Errors from the tracker itself say more than network errors of one address. Our own errors come before both. */
-const LIKELIEST: readonly string[] = ['STOPPED', 'MALFORMED_REPLY', 'NO_ANSWER', 'UNREACHABLE'];

@@ -24,13 +24,12 @@ async function twoTrackers(t: TestContext, isPrivate: boolean) {
   });
   const content = new AnnouncedTestContent(400, { isPrivate });
   const said: (number | 'switched')[] = [];
-  const announce = (everyTier = false) =>
+  const announce = () =>
     announceTo(
       client,
       content,
       trackers.map(({ url }) => [url]),
       { peers: ([{ port }]) => said.push(port), switched: () => said.push('switched') },
-      { everyTier },
     );
   return {
     client,
@@ -59,7 +58,7 @@ test('drops its peers before it takes those of the next tracker, and returns to 
 
 test('leaves all trackers of a magnet link but one when it turns out to be private', async (t) => {
   const { trackers, content, said, announce, heard } = await twoTrackers(t, false);
-  const announcing = announce(true);
+  const announcing = announce();
   await heard(2);
   const kept = said[1] as number;
   content.isPrivate = true;

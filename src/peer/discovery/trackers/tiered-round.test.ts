@@ -7,14 +7,14 @@ import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { AnnounceAnswer } from '../announcement.ts';
 import { ContentReport } from '../content-report.ts';
 import { AnnouncedTestContent } from '../testing/test-content.ts';
-import { PlainTracker, type TrackerWays } from './plain-tracker.ts';
+import { PlainTracker } from './plain-tracker.ts';
 import { MAX_SILENT, TieredRound } from './tiered-round.ts';
 import { parseTrackerUrl } from './tracker-address.ts';
 import { TrackerError } from './tracker-error.ts';
 import { TrackerTiers } from './tracker-tiers.ts';
 
 const NEVER = new AbortController().signal;
-const PATIENCE = { firstMs: 1, attempts: 1 };
+const PATIENCE = { waitMs: 1, copies: 1 };
 const ANSWER: AnnounceAnswer = {
   intervalSeconds: 1,
   minIntervalSeconds: undefined,
@@ -27,26 +27,36 @@ const ANSWER: AnnounceAnswer = {
 const SILENCE_MS = 5;
 const silence = () => new Promise<never>(() => {});
 
+const V4 = { family: 4, address: '192.0.2.1' };
+const V6 = { family: 6, address: '2001:db8::1' };
+
+function trackerAt(addresses, ask) {
+  const report = new ContentReport(new AnnouncedTestContent(1), SYSTEM_RANDOM);
+  const access = {
+    locate: async () => addresses,
+    announce: async (_tracker, [{ family, address }], fields) => ({ answer: await ask(fields, family), address }),
+  };
+  const owner = { report, access, clock: SYSTEM_CLOCK, areTyped: false, answered: () => {} };
+  return new PlainTracker(parseTrackerUrl('udp://tracker.example:1'), owner);
+}
+
 /** Returns a round of trackers with these replies, each in its own tier, and the numbers of those asked so far. */
 function round(replies: readonly (() => Promise<AnnounceAnswer>)[], isPrivate = false) {
   const asked: number[] = [];
-  const report = new ContentReport(new AnnouncedTestContent(1), SYSTEM_RANDOM);
   const tiers = replies.map((reply, i) => {
     const ask = () => {
       asked.push(i);
       return reply();
     };
-    const ways: TrackerWays = { wayTo: () => ask, addressesOf: async (host) => new Map([[4, host]]) };
-    return [new PlainTracker(parseTrackerUrl(`udp://192.0.2.1:${i + 1}`), report, ways, () => {})];
+    return [trackerAt([V4], ask)];
   });
-  const patience = { patience: PATIENCE, patienceAmongOthers: PATIENCE, hurry: PATIENCE };
-  const options = { clock: SYSTEM_CLOCK, random: () => 0, silenceMs: SILENCE_MS, isPrivate, ...patience };
-  return { asked, round: new TieredRound(new TrackerTiers(tiers, () => 0), options) };
+  const options = { clock: SYSTEM_CLOCK, random: () => 0, silenceMs: SILENCE_MS, patience: PATIENCE, hurry: PATIENCE };
+  return { asked, round: new TieredRound(new TrackerTiers(tiers, () => 0), options, isPrivate) };
 }
 
 test('asks more and more trackers at the same time while none replies', async () => {
   const place = round([...Array(10).fill(silence), async () => ANSWER, ...Array(30).fill(silence)]);
-  assert.equal(await place.round.announce(NEVER), ANSWER);
+  assert.deepEqual(await place.round.announce(NEVER), ANSWER);
   assert.deepEqual(
     place.asked,
     Array.from({ length: 27 }, (_, i) => i),
@@ -116,30 +126,19 @@ test('asks trackers that could not be reached again as soon as something changed
   await assert.rejects(place.round.announce(NEVER), { code: 'NO_TRACKER' });
   assert.deepEqual(place.asked, [0, 1]);
   place.round.changed();
-  assert.equal(await place.round.announce(NEVER), ANSWER);
+  assert.deepEqual(await place.round.announce(NEVER), ANSWER);
   assert.deepEqual(place.asked, [0, 1, 1]);
 });
 
 test('the farewell waits for one address of a tracker although the other has failed', async () => {
   let isTold = false;
-  const ways: TrackerWays = {
-    addressesOf: async () =>
-      new Map([
-        [4, '192.0.2.1'],
-        [6, '2001:db8::1'],
-      ]),
-    wayTo:
-      (_url, family) =>
-      async ({ event }) => {
-        if (event !== 'stopped') return ANSWER;
-        if (family === 6) throw new TrackerError('UNREACHABLE', 'there is no route');
-        await sleep(1);
-        isTold = true;
-        return ANSWER;
-      },
-  };
-  const report = new ContentReport(new AnnouncedTestContent(1), SYSTEM_RANDOM);
-  const tracker = new PlainTracker(parseTrackerUrl('udp://tracker.example:1'), report, ways, () => {});
+  const tracker = trackerAt([V4, V6], async ({ event }, family) => {
+    if (event !== 'stopped') return ANSWER;
+    if (family === 6) throw new TrackerError('UNREACHABLE', 'there is no route');
+    await sleep(1);
+    isTold = true;
+    return ANSWER;
+  });
   await tracker.announce(PATIENCE, NEVER);
   await assert.rejects(tracker.stop(PATIENCE, { signal: NEVER, lastCall: NEVER }), { code: 'UNREACHABLE' });
   assert.ok(isTold);

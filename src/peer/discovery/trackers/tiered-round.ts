@@ -1,27 +1,22 @@
 import type { Clock } from '../../../runtime/clock.ts';
-import type { AnnounceAnswer, Leave, Patience } from '../announcement.ts';
-import { type AnnounceRound, JITTER, retryMs } from '../announcer.ts';
+import type { AnnounceAnswer, Leave, Patience, TrackerReport } from '../announcement.ts';
+import { type AnnounceRound, JITTER, type NextAnnounce, retryMs } from '../announcer.ts';
 import type { PlainTracker } from './plain-tracker.ts';
 import { refusalOf, TrackerError } from './tracker-error.ts';
 import type { TrackerTiers } from './tracker-tiers.ts';
 import { withTimeout } from './with-timeout.ts';
 
-/** Trackers of one content that may be silent at the same time. */
+/** Trackers of one tier that may be silent at the same time. */
 export const MAX_SILENT = 30;
 
 export interface TieredRoundOptions {
   readonly clock: Clock;
   readonly random: () => number;
-  /** For the only tracker of a content. */
   readonly patience: Patience;
-  /** For a tracker that has alternatives. */
-  readonly patienceAmongOthers: Patience;
   /** After this much silence, the next trackers are asked too. */
   readonly silenceMs: number;
   /** For sending `stopped`. */
   readonly hurry: Patience;
-  /** Default: false. */
-  readonly isPrivate?: boolean;
 }
 
 interface Failing {
@@ -31,21 +26,23 @@ interface Failing {
 }
 
 /**
- * Asks the trackers of one content in the order of BEP 12 until one replies. After a few seconds of silence, it asks
- * two more for each silent one, so that many dead trackers cost only seconds. Skips trackers that failed recently.
+ * Asks trackers in the order of BEP 12 until one replies. After a few seconds of silence, it asks two more for each
+ * silent one, so that many dead trackers cost only seconds. Skips trackers that failed recently.
  *
  * A private content uses one tracker at a time, and stays with it until it fails (BEP 27).
  */
 export class TieredRound implements AnnounceRound {
   readonly #tiers: TrackerTiers<PlainTracker>;
   readonly #options: TieredRoundOptions;
+  readonly #isPrivate: boolean;
   readonly #failing = new Map<PlainTracker, Failing>();
   /** The tracker of a private content that was asked last. */
   #current: PlainTracker | undefined;
 
-  constructor(tiers: TrackerTiers<PlainTracker>, options: TieredRoundOptions) {
+  constructor(tiers: TrackerTiers<PlainTracker>, options: TieredRoundOptions, isPrivate: boolean) {
     this.#tiers = tiers;
     this.#options = options;
+    this.#isPrivate = isPrivate;
   }
 
   /**
@@ -53,14 +50,13 @@ export class TieredRound implements AnnounceRound {
    * address.
    */
   accepts(tracker: PlainTracker): boolean {
-    return !this.#options.isPrivate || tracker === this.#current;
+    return !this.#isPrivate || tracker === this.#current;
   }
 
   async announce(signal: AbortSignal): Promise<AnnounceAnswer> {
-    const { clock, isPrivate, silenceMs } = this.#options;
-    const all = [...new Set([this.#current ?? [], this.#tiers.inOrder()].flat())];
-    const waiting = all.filter((tracker) => (this.#failing.get(tracker)?.retryAtMs ?? 0) <= clock.now());
-    const patience = all.length > 1 ? this.#options.patienceAmongOthers : this.#options.patience;
+    const { clock, patience, silenceMs } = this.#options;
+    const isPrivate = this.#isPrivate;
+    const waiting = this.#inOrder().filter((tracker) => (this.#failing.get(tracker)?.retryAtMs ?? 0) <= clock.now());
     const silent = new Set<Promise<AnnounceAnswer | undefined>>();
     while (waiting.length > 0 || silent.size > 0) {
       const more = silent.size === 0 ? 1 : Math.min(2 * silent.size, MAX_SILENT - silent.size);
@@ -77,6 +73,23 @@ export class TieredRound implements AnnounceRound {
     throw this.#noTracker();
   }
 
+  reports(next: NextAnnounce | undefined): TrackerReport[] {
+    const all = this.#inOrder();
+    const working = all.find((tracker) => tracker.result !== undefined && !this.#failing.has(tracker));
+    const nextOf = (tracker: PlainTracker) => {
+      if (!next || tracker.isAsking) return undefined;
+      if (next.isRetry) {
+        const laterMs = Math.max(0, (this.#failing.get(tracker)?.retryAtMs ?? 0) - next.atMs);
+        return Number.isFinite(laterMs) ? next.unixMs + Math.round(laterMs) : undefined;
+      }
+      return tracker === working ? next.unixMs : undefined;
+    };
+    return all.map((tracker) => {
+      const { url, isAsking, result } = tracker;
+      return { url: url.href, isAsking, result, nextUnixMs: nextOf(tracker) };
+    });
+  }
+
   async stop(leave: Leave): Promise<void> {
     const all = this.#tiers.inOrder().map((tracker) => tracker.stop(this.#options.hurry, leave));
     for (const each of await Promise.allSettled(all)) if (each.status === 'rejected') throw each.reason;
@@ -87,6 +100,10 @@ export class TieredRound implements AnnounceRound {
     for (const [tracker, { error }] of this.#failing) {
       if (error.code === 'UNREACHABLE' || error.code === 'NO_ANSWER') this.#failing.delete(tracker);
     }
+  }
+
+  #inOrder(): PlainTracker[] {
+    return [...new Set([this.#current ?? [], this.#tiers.inOrder()].flat())];
   }
 
   /** @returns undefined if the tracker failed */

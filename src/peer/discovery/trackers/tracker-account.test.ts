@@ -8,7 +8,7 @@ import { AnnouncedTestContent, COMPLETE } from '../testing/test-content.ts';
 import { TrackerAccount } from './tracker-account.ts';
 import { TrackerError } from './tracker-error.ts';
 
-const PATIENCE = { firstMs: 1, attempts: 1 };
+const PATIENCE = { waitMs: 1, copies: 1 };
 const NEVER = new AbortController().signal;
 const IN_NO_HURRY = { signal: NEVER, lastCall: NEVER };
 const ANSWER: AnnounceAnswer = {
@@ -66,6 +66,27 @@ test('sends no completed if the content was complete from the start', async () =
     acknowledged.map(({ event }) => event),
     ['started', undefined],
   );
+});
+
+test('says started again when the size becomes known, unless the download is complete by then', async () => {
+  const unknown = { uploaded: 0, downloaded: 0, left: undefined };
+  for (const [left, expected] of [
+    [5, ['started', undefined, 'started', undefined]],
+    [0, ['started', undefined, 'completed', undefined]],
+  ] as const) {
+    const { account, content, acknowledged } = place(
+      () => 'answered',
+      new AnnouncedTestContent(1, { current: unknown }),
+    );
+    for (const current of [unknown, unknown, { ...unknown, left }, { ...unknown, left }]) {
+      content.current = current;
+      await account.announce(PATIENCE, NEVER);
+    }
+    assert.deepEqual(
+      acknowledged.map(({ event }) => event),
+      expected,
+    );
+  }
 });
 
 test('sends stopped only to a tracker that may know of us', async () => {

@@ -1,3 +1,4 @@
+import { UNKNOWN_LEFT } from '../../../bittorrent/http-query.ts';
 import type { AnnounceAnswer, AnnounceFields, AskTracker, Leave, Patience } from '../announcement.ts';
 import type { ContentReport } from '../content-report.ts';
 import { TrackerError } from './tracker-error.ts';
@@ -6,25 +7,28 @@ import { TrackerError } from './tracker-error.ts';
  * Tracks which events of one content a tracker has acknowledged. Each event is repeated until then: `started` first,
  * `completed` once, and `stopped` at the end if the tracker may know of us.
  */
-export class TrackerAccount {
+export class TrackerAccount<Answer = AnnounceAnswer> {
   readonly #report: ContentReport;
-  readonly #ask: AskTracker;
+  readonly #ask: AskTracker<Answer>;
   #toldStarted = false;
+  #toldSize = false;
   #toldCompleted = false;
   /** True if the tracker acknowledged an announce, or may have received one without acknowledging it. */
   #mayKnowUs = false;
 
-  constructor(report: ContentReport, ask: AskTracker) {
+  constructor(report: ContentReport, ask: AskTracker<Answer>) {
     this.#report = report;
     this.#ask = ask;
   }
 
   /** @throws {TrackerError} */
-  announce(patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
-    const { fields, isCompleted } = this.#report.take();
+  announce(patience: Patience, signal: AbortSignal): Promise<Answer> {
+    const { fields, isCompleted, isSizeKnown } = this.#report.take();
     // No announce may say `left = 0` before `completed`, because trackers count a download at that change.
     if (isCompleted && !this.#toldCompleted) return this.#tell('completed', fields, patience, signal);
-    return this.#tell(this.#toldStarted ? undefined : 'started', fields, patience, signal);
+    // A tracker need not store what an announce without an event says, so the first real `left` comes as `started`.
+    const isStart = !this.#toldStarted || (isSizeKnown && !this.#toldSize && !isCompleted);
+    return this.#tell(isStart ? 'started' : undefined, fields, patience, signal);
   }
 
   /**
@@ -49,12 +53,13 @@ export class TrackerAccount {
     fields: AnnounceFields,
     patience: Patience,
     signal: AbortSignal,
-  ): Promise<AnnounceAnswer> {
+  ): Promise<Answer> {
     this.#mayKnowUs = true;
     try {
       const answer = await this.#ask(event === undefined ? fields : { ...fields, event }, patience, signal);
       this.#toldStarted = event !== 'stopped';
       this.#mayKnowUs = this.#toldStarted;
+      this.#toldSize = fields.left !== UNKNOWN_LEFT;
       if (event === 'completed') this.#toldCompleted = true;
       return answer;
     } catch (error) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { SYSTEM_NETWORK } from '../network/machine-network.ts';
-import { addressesOf, parseTrackerUrl } from './tracker-address.ts';
+import { addressesOf, MAX_ADDRESSES, parseTrackerUrl } from './tracker-address.ts';
 import { TrackerError } from './tracker-error.ts';
 
 const NEVER = new AbortController().signal;
@@ -59,22 +59,14 @@ test('parses or rejects arbitrary text without other errors', () => {
   );
 });
 
-test('uses an IP address without a lookup, and the first address of each family for a name', async () => {
+test('uses an IP address without a lookup, and a limited number of addresses of each family for a name', async () => {
   const never = () => Promise.reject(new Error('looked up'));
-  assert.deepEqual([...(await addressesOf('192.0.2.1', NEVER, never, SYSTEM_CLOCK))], [[4, '192.0.2.1']]);
-  assert.deepEqual([...(await addressesOf('::1', NEVER, never, SYSTEM_CLOCK))], [[6, '::1']]);
-  const several = async () => [
-    { address: '2001:db8::1', family: 6 },
-    { address: '192.0.2.1', family: 4 },
-    { address: '192.0.2.2', family: 4 },
-  ];
-  assert.deepEqual(
-    [...(await addressesOf('x', NEVER, several, SYSTEM_CLOCK))],
-    [
-      [6, '2001:db8::1'],
-      [4, '192.0.2.1'],
-    ],
-  );
+  assert.deepEqual(await addressesOf('192.0.2.1', NEVER, never, SYSTEM_CLOCK), [{ family: 4, address: '192.0.2.1' }]);
+  assert.deepEqual(await addressesOf('::1', NEVER, never, SYSTEM_CLOCK), [{ family: 6, address: '::1' }]);
+  const many = Array.from({ length: 100 }, (_, i) => ({ address: `192.0.2.${i}`, family: 4 }));
+  const last = { address: '2001:db8::1', family: 6 };
+  const found = await addressesOf('x', NEVER, async () => [many[0], ...many, last], SYSTEM_CLOCK);
+  assert.deepEqual(found, [...many.slice(0, MAX_ADDRESSES), last]);
 });
 
 test('reports an unknown name', async () => {

@@ -2,10 +2,17 @@ import { isIP } from 'node:net';
 import { MAX_URL_DATA_BYTES } from '../../../bittorrent/bep41.ts';
 import type { AddressFamily } from '../../../net/address.ts';
 import type { Clock } from '../../../runtime/clock.ts';
-import { TrackerError } from './tracker-error.ts';
+import { ignoreTrackerError, TrackerError } from './tracker-error.ts';
 import { withTimeout } from './with-timeout.ts';
 
 export const LOOKUP_TIMEOUT_MS = 10_000;
+/** Addresses of one name that are used, per IP version. */
+export const MAX_ADDRESSES = 16;
+
+export interface HostAddress {
+  readonly family: AddressFamily;
+  readonly address: string;
+}
 
 export interface TrackerUrl {
   readonly protocol: 'udp' | 'http' | 'https';
@@ -36,11 +43,22 @@ export function parseTrackerUrl(text: string): TrackerUrl {
   return { protocol, host: url.hostname.replace(/^\[|\]$/g, ''), port, path, href: text };
 }
 
+/** Returns whether this peer can ask the tracker. Torrents may list others, such as those at wss://. */
+export function isTrackerUrl(text: string): boolean {
+  try {
+    parseTrackerUrl(text);
+    return true;
+  } catch (error) {
+    ignoreTrackerError(error);
+    return false;
+  }
+}
+
 /** Returns all addresses of a host name, in the system's order. */
 export type LookUp = (name: string) => Promise<readonly { readonly address: string; readonly family: number }[]>;
 
 /**
- * Returns the host's first address of each family.
+ * Returns the addresses of a host in the system's order, at least one.
  * @throws {TrackerError} UNREACHABLE if the name is unknown; STOPPED
  */
 export async function addressesOf(
@@ -48,27 +66,22 @@ export async function addressesOf(
   signal: AbortSignal,
   lookUp: LookUp,
   clock: Clock,
-): Promise<ReadonlyMap<AddressFamily, string>> {
+): Promise<HostAddress[]> {
   const family = isIP(host);
-  if (family !== 0) return new Map([[family as AddressFamily, host]]);
+  if (family !== 0) return [{ family: family as AddressFamily, address: host }];
   const found = await withTimeout(
     clock,
     LOOKUP_TIMEOUT_MS,
     signal,
     lookUp(host).catch((error: NodeJS.ErrnoException) => error),
   );
-  if (found === undefined || found instanceof Error) {
-    throw new TrackerError(
-      'UNREACHABLE',
-      `the tracker's name ${host} cannot be looked up: ${found?.code ?? found?.message ?? 'no answer'}`,
-    );
+  if (found === undefined || found instanceof Error || found.length === 0) {
+    const why = found instanceof Error ? (found.code ?? found.message) : 'no answer';
+    throw new TrackerError('UNREACHABLE', `the tracker's name ${host} cannot be looked up: ${why}`);
   }
-  const addresses = new Map<AddressFamily, string>();
-  for (const each of found) {
-    const key = each.family as AddressFamily;
-    if (!addresses.has(key)) addresses.set(key, each.address);
-  }
-  return addresses;
+  const distinct = new Map(found.map(({ address, family }) => [address, { address, family: family as AddressFamily }]));
+  const families = Map.groupBy(distinct.values(), ({ family }) => family);
+  return [...families.values()].flatMap((addresses) => addresses.slice(0, MAX_ADDRESSES));
 }
 
 /** UDP trackers have no default port. */

@@ -11,6 +11,7 @@ import { Scope } from '../../../runtime/scope.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { AnnouncingEverywhere } from '../announce-everywhere.ts';
 import type { Announcing } from '../announcement.ts';
+import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { announceTo } from '../testing/announce-to.ts';
 import { HurriedClock } from '../testing/hurried-clock.ts';
 import { AnnouncedTestContent, COMPLETE } from '../testing/test-content.ts';
@@ -18,9 +19,9 @@ import { TestUdpTracker } from './testing/test-udp-tracker.ts';
 import { TrackerClient, type TrackerClientOptions } from './tracker-client.ts';
 
 /** Loopback loses no datagrams, but replies may be late on a busy machine. */
-const QUICK: TrackerClientOptions = { udpPatience: { firstMs: 500, attempts: 6 } };
+const QUICK: TrackerClientOptions = { udpPatience: { waitMs: 500, copies: 6 } };
 /** For tests in which every tracker replies, so that none is asked twice. */
-const PATIENT: TrackerClientOptions = { udpPatience: { firstMs: 15_000, attempts: 9 } };
+const PATIENT: TrackerClientOptions = { udpPatience: { waitMs: 15_000, copies: 9 } };
 /** A stall must not keep a client from taking leave. */
 const STOP_WITHIN_MS = 20_000;
 
@@ -32,7 +33,7 @@ describe('against a swarmkeeper instance', () => {
         { address: '127.0.0.1', family: 4 },
         { address: '::1', family: 6 },
       ];
-      await using client = open({ lookUp });
+      await using client = open({ machine: { ...SYSTEM_NETWORK, lookUp } });
       const tiers = [[`${protocol}://tracker.test:${tracker.clientPort}/announce`]];
       const seeder = new AnnouncedTestContent(201, { current: COMPLETE });
       const announcing = announceTo(client, seeder, tiers, seeder);
@@ -73,35 +74,14 @@ describe('against a swarmkeeper instance', () => {
 });
 
 describe('tiers (BEP 12)', () => {
-  test('asks the next tracker if one does not reply, and later starts with the one that did', async () => {
-    await using trackers = await openTrackers(4);
-    const [dead, alive, second, third] = trackers.all;
-    dead.manner = () => 'silence';
-    for (const tracker of trackers.all) tracker.intervalSeconds = 1;
-    await using client = open();
-    const content = new AnnouncedTestContent(301);
-    const tiers = [[dead.url, alive.url], [second.url], [third.url]];
-    announceTo(client, content, tiers, content);
-    await waitFor('three announces', () => alive.announces.length >= 3);
-    // After its failure, it comes after the tracker that replies.
-    assert.equal(dead.heard.length, 2);
-    assert.deepEqual([second.heard.length, third.heard.length], [0, 0]);
-
-    alive.manner = () => 'silence';
-    await waitFor('the second tier', () => second.announces.some(({ event }) => event === 0));
-    assert.equal(third.heard.length, 0);
-    // A tracker that does not know us yet gets `started`.
-    assert.equal(second.announces[0].event, 2);
-  });
-
   test('reports that all trackers failed, and retries when one of them allows it', async () => {
     await using trackers = await openTrackers(2);
     for (const { url } of trackers.all) assert.match(url, /^udp/);
     trackers.all[0].manner = () => 'silence';
     trackers.all[1].manner = ({ kind }) => (kind === 'connect' ? 'reply' : { error: 'no' });
-    await using client = open({ udpPatience: { firstMs: 50, attempts: 2 } });
+    await using client = open({ udpPatience: { waitMs: 50, copies: 2 } });
     const content = new AnnouncedTestContent(302);
-    const announcing = announceTo(client, content, [[trackers.all[0].url], [trackers.all[1].url]], content);
+    const announcing = announceTo(client, content, [trackers.all.map(({ url }) => url)], content);
     await waitFor('the failure', () => content.failures.length === 1);
     assert.equal(content.failures[0].code, 'NO_TRACKER');
     assert.match(content.failures[0].message, /none of 2 trackers answered; one of them: .*no/);
@@ -114,14 +94,12 @@ describe('tiers (BEP 12)', () => {
     await waitFor('an answer', () => content.answers.length > 0);
   });
 
-  test('asks every tier if the tiers have no order', async () => {
+  test('asks every tier, and skips duplicates and unsupported trackers', async () => {
     await using trackers = await openTrackers(3);
     await using client = open(PATIENT);
     const content = new AnnouncedTestContent(303);
     const tiers = trackers.all.map(({ url }) => [url]);
-    const announcing = announceTo(client, content, [...tiers, ['wss://x.invalid'], tiers[0]], content, {
-      everyTier: true,
-    });
+    const announcing = announceTo(client, content, [...tiers, ['wss://x.invalid'], tiers[0]], content);
     await waitFor('all to be asked', () => content.answers.length === 3);
     assert.equal(await announcing.stop(STOP_WITHIN_MS), true);
     for (const tracker of trackers.all) {
@@ -135,7 +113,7 @@ describe('tiers (BEP 12)', () => {
     await using client = open();
     const contents = Array.from({ length: 300 }, (_, i) => new AnnouncedTestContent(1_000 + i));
     const tiers = trackers.all.map(({ url }) => [url]);
-    for (const content of contents) announceTo(client, content, tiers, content, { everyTier: true });
+    for (const content of contents) announceTo(client, content, tiers, content);
     await waitFor('all answers', () => contents.every(({ answers }) => answers.length === 2));
     await client.close(STOP_WITHIN_MS);
     for (const { announces, heard } of trackers.all) {
@@ -151,7 +129,7 @@ describe('tiers (BEP 12)', () => {
     await using client = open(PATIENT);
     const content = new AnnouncedTestContent(304);
     const tiers = trackers.all.map(({ url }) => [url]);
-    const announcing = announceTo(client, content, tiers, content, { everyTier: true });
+    const announcing = announceTo(client, content, tiers, content);
     await waitFor('both answers', () => content.answers.length === 2);
     dying.manner = () => 'silence';
     assert.equal(await announcing.stop(700), false);

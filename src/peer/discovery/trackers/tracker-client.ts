@@ -1,38 +1,30 @@
-import type { AddressFamily } from '../../../net/address.ts';
 import { Alarms } from '../../../runtime/alarms.ts';
 import { Scope } from '../../../runtime/scope.ts';
-import { mayTellOf, refusalToAsk, type TrackerRequest } from '../../base/named-by-strangers.ts';
-import type { AnnouncedContent, AnnounceEvents, Announcing, AskTracker, Patience } from '../announcement.ts';
+import { mayTellOf } from '../../base/named-by-strangers.ts';
+import type { AnnouncedContent, AnnounceEvents, Announcing, Patience } from '../announcement.ts';
 import { Announcer } from '../announcer.ts';
 import { ContentReport } from '../content-report.ts';
-import type { MachineNetwork } from '../network/machine-network.ts';
-import { SYSTEM_NETWORK } from '../network/machine-network.ts';
-import { ConcurrencyLimit } from './concurrency-limit.ts';
-import type { HostAddress, HttpGetOptions } from './http-get.ts';
-import { HttpTracker } from './http-tracker.ts';
-import { PlainTracker } from './plain-tracker.ts';
-import { TieredRound } from './tiered-round.ts';
-import { addressesOf, type LookUp, parseTrackerUrl, type TrackerUrl } from './tracker-address.ts';
-import { ignoreTrackerError, TrackerError } from './tracker-error.ts';
+import { type MachineNetwork, SYSTEM_NETWORK } from '../network/machine-network.ts';
+import { PlainTracker, type TrackerOwner } from './plain-tracker.ts';
+import { TieredRound, type TieredRoundOptions } from './tiered-round.ts';
+import { TrackerAccess } from './tracker-access.ts';
+import { isTrackerUrl, parseTrackerUrl, type TrackerUrl } from './tracker-address.ts';
 import { TrackerTiers } from './tracker-tiers.ts';
-import { FIRST_ATTEMPT_MS, MAX_DOUBLINGS, UdpTrackers } from './udp-trackers.ts';
 
-/** Attempts at a UDP tracker if the content has others: 45 seconds in total. */
-export const ATTEMPTS_AMONG_OTHERS = 2;
-/** After this much silence, the next trackers of the content are asked too. */
+/** A UDP tracker counts as silent after nine seconds. The pause before the next announce then doubles as in BEP 15. */
+export const UDP_PATIENCE: Patience = { waitMs: 3_000, copies: 3 };
+/** For `stopped`, so that several copies fit into the time limit. */
+const HURRY: Patience = { waitMs: 500, copies: 6 };
+/** After this much silence, the next trackers of the tier are asked too. */
 export const SILENCE_MS = 3_000;
-/** Timeout of the first `stopped` attempt. It is short, so that several fit into the time limit. */
-export const FIRST_STOP_ATTEMPT_MS = 500;
-/** Concurrent requests over TCP, for all contents together. */
-export const MAX_HTTP_REQUESTS = 50;
 /** Minimum time between announces if the tracker names none, as in other clients. */
 export const LEAST_GAP_MS = 60_000;
+/** The time for `stopped` at a tracker that has never answered. Most torrents name some that are long dead. */
+export const UNANSWERED_STOP_MS = 500;
 
 export interface TrackerClientOptions {
-  /** Default (BEP 15): 15 seconds, doubled up to 8 times. */
+  /** Default: `UDP_PATIENCE`. */
   readonly udpPatience?: Patience;
-  /** Resolves host names. Default: the machine's resolver. */
-  readonly lookUp?: LookUp;
   /** Default: the real one. */
   readonly machine?: MachineNetwork;
   /** Must stay open until `close` has done its work. By default, the client has a root scope of its own. */
@@ -40,41 +32,26 @@ export interface TrackerClientOptions {
 }
 
 export interface AnnounceOptions {
-  /**
-   * Asks one tracker of each tier instead of only one. For magnet links, whose trackers have no order and know
-   * different peers.
-   */
-  readonly everyTier?: boolean;
   /** True if the user typed the URLs, which may then point to any address. */
   readonly areTyped?: boolean;
 }
 
-/** What the trackers of one content share. */
-interface Asked {
-  readonly report: ContentReport;
-  readonly events: AnnounceEvents;
-  readonly areTyped: boolean;
-  readonly isPrivate: boolean;
-}
-
 /** Announces all contents of a peer to the trackers of their torrent files and magnet links. */
 export class TrackerClient {
-  readonly #options: TrackerClientOptions;
   readonly #scope: Scope;
-  readonly #machine: MachineNetwork;
   readonly #alarms: Alarms;
-  readonly #udp: UdpTrackers;
-  readonly #http = new ConcurrencyLimit(MAX_HTTP_REQUESTS);
+  readonly #access: TrackerAccess;
+  readonly #roundOptions: TieredRoundOptions;
   readonly #announcing = new Set<Announcing>();
   /** The URL of the tracker that last gave peers for each content. It outlasts a pause, as those peers do. */
   readonly #lastTrackers = new WeakMap<AnnouncedContent, string>();
 
-  constructor(options: TrackerClientOptions = {}) {
-    this.#options = options;
-    this.#scope = options.scope?.child() ?? Scope.root();
-    this.#machine = options.machine ?? SYSTEM_NETWORK;
+  constructor({ scope, machine = SYSTEM_NETWORK, udpPatience = UDP_PATIENCE }: TrackerClientOptions = {}) {
+    this.#scope = scope?.child() ?? Scope.root();
     this.#alarms = new Alarms(this.#scope);
-    this.#udp = new UdpTrackers(this.#machine, this.#scope);
+    this.#access = new TrackerAccess(machine, this.#scope);
+    const { clock, random } = this.#scope;
+    this.#roundOptions = { clock, random: random.next, patience: udpPatience, hurry: HURRY, silenceMs: SILENCE_MS };
   }
 
   /** Trackers take all announces with the same report for those of one peer. */
@@ -85,23 +62,35 @@ export class TrackerClient {
   /**
    * Starts announcing the content. Skips invalid addresses.
    * @param tiers tracker URLs in tiers (BEP 12)
-   * @returns one announcer, or one for each tier; none without a valid address
+   * @returns one announcer for each tracker that is used at the same time; none without a valid address
    */
   announce(
     report: ContentReport,
     tiers: readonly (readonly string[])[],
     events: AnnounceEvents,
-    { everyTier = false, areTyped = false }: AnnounceOptions = {},
+    { areTyped = false }: AnnounceOptions = {},
   ): Announcing[] {
-    const { isPrivate = false } = report.content;
-    const urls = distinctUrls(tiers);
-    const known = this.#lastTrackers.get(report.content);
-    // A private content continues with the tracker that it used last.
-    const first = isPrivate ? urls.flat().filter(({ href }) => href === known) : [];
-    const ordered = [first, ...urls.map((tier) => tier.filter((url) => !first.includes(url)))];
-    const parts = everyTier && !isPrivate ? urls.map((tier) => [tier]) : [ordered];
-    const asked = { report, events, areTyped, isPrivate };
-    return urls.length === 0 ? [] : parts.map((part) => this.#announcer(part, asked));
+    const { content } = report;
+    const { isPrivate = false } = content;
+    const owner: TrackerOwner = {
+      report,
+      access: this.#access,
+      clock: this.#scope.clock,
+      areTyped,
+      answered: (tracker, { answer, address }) => {
+        if (isPrivate && !rounds[0].accepts(tracker)) return;
+        const { href } = tracker.url;
+        if (isPrivate && (this.#lastTrackers.get(content) ?? href) !== href) events.switched?.();
+        this.#lastTrackers.set(content, href);
+        const allowed = answer.peers.filter((peer) => mayTellOf(peer, address));
+        events.peers(allowed, { kind: 'tracker', url: href });
+      },
+    };
+    const rounds = this.#groupsOf(content, distinctUrls(tiers)).map((group) => {
+      const trackers = group.map((tier) => tier.map((url) => new PlainTracker(url, owner)));
+      return new TieredRound(new TrackerTiers(trackers, this.#roundOptions.random), this.#roundOptions, isPrivate);
+    });
+    return rounds.map((round) => this.#announcer(round, content, events));
   }
 
   /** Sends `stopped` to all trackers, within this time. */
@@ -110,117 +99,43 @@ export class TrackerClient {
     await this.#scope.close();
   }
 
-  readonly #addressesOf = (host: string, signal: AbortSignal) =>
-    addressesOf(host, signal, this.#options.lookUp ?? this.#machine.lookUp, this.#scope.clock);
+  /** The policy. Returns groups of tiers; one tracker of each group is used at a time. */
+  #groupsOf(content: AnnouncedContent, tiers: TrackerUrl[][]): TrackerUrl[][][] {
+    if (tiers.length === 0) return [];
+    if (content.isPrivate) {
+      // It continues with the tracker that it used last.
+      const first = tiers.flat().filter(({ href }) => href === this.#lastTrackers.get(content));
+      return [[first, ...tiers.map((tier) => tier.filter((url) => !first.includes(url)))]];
+    }
+    // Torrent files of releases up to 0.7.0 have all trackers of `--announce` in one tier, and clients pick any of them.
+    if (content.sharedAt !== undefined) return tiers.flat().map((url) => [[url]]);
+    return tiers.map((tier) => [tier]);
+  }
 
-  #announcer(urls: readonly TrackerUrl[][], asked: Asked): Announcer {
-    const { report, events, isPrivate } = asked;
-    const tiers = urls.map((tier) => tier.map((url) => this.#tracker(url, asked, (each) => round.accepts(each))));
-    const { udpPatience } = this.#options;
-    const random = this.#scope.random.next;
-    const patience = udpPatience ?? { firstMs: FIRST_ATTEMPT_MS, attempts: MAX_DOUBLINGS + 1 };
-    const round: TieredRound = new TieredRound(new TrackerTiers(tiers, random), {
-      clock: this.#scope.clock,
-      random,
-      patience,
-      patienceAmongOthers: { ...patience, attempts: Math.min(patience.attempts, ATTEMPTS_AMONG_OTHERS) },
-      silenceMs: SILENCE_MS,
-      isPrivate,
-      hurry: { firstMs: Math.min(FIRST_STOP_ATTEMPT_MS, patience.firstMs), attempts: patience.attempts },
-    });
+  #announcer(round: TieredRound, content: AnnouncedContent, events: AnnounceEvents): Announcer {
     const announcer: Announcer = new Announcer(round, {
       scope: this.#scope,
       alarms: this.#alarms,
       gapMs: LEAST_GAP_MS,
-      isIncomplete: () => report.content.progress().left !== 0,
+      doublesGap: true,
+      unansweredStopMs: UNANSWERED_STOP_MS,
+      isIncomplete: () => content.progress().left !== 0,
       events,
       stopped: () => this.#announcing.delete(announcer),
     });
     this.#announcing.add(announcer);
     return announcer;
   }
-
-  #tracker(url: TrackerUrl, asked: Asked, accepts: (tracker: PlainTracker) => boolean): PlainTracker {
-    const { report, events, areTyped, isPrivate } = asked;
-    const tracker: PlainTracker = new PlainTracker(
-      url,
-      report,
-      {
-        wayTo: (...to) => this.#wayTo(...to),
-        addressesOf: this.#addressesOf,
-        refusal: areTyped ? undefined : (to, address) => refusalToAsk(requestTo(to), address),
-      },
-      ({ peers }, address) => {
-        if (!accepts(tracker)) return;
-        if (isPrivate && (this.#lastTrackers.get(report.content) ?? url.href) !== url.href) events.switched?.();
-        this.#lastTrackers.set(report.content, url.href);
-        const allowed = peers.filter((peer) => mayTellOf(peer, address));
-        events.peers(allowed, { kind: 'tracker', url: url.href });
-      },
-    );
-    return tracker;
-  }
-
-  #wayTo(url: TrackerUrl, family: AddressFamily, address: string): AskTracker {
-    if (url.protocol === 'udp') {
-      const to = { endpoint: { host: address, port: url.port }, family, path: url.path };
-      return (fields, patience, signal) => this.#udp.announce(to, fields, patience, signal);
-    }
-    const follow: HttpGetOptions['follow'] = (to, from, signal) =>
-      this.#follow(to, from ?? { family, address }, signal);
-    const options = { follow, scope: this.#scope, httpGet: this.#machine.httpGet };
-    const tracker = new HttpTracker(url.href, { family, address }, options);
-    return (fields, _patience, signal) => this.#http.run(signal, () => tracker.announce(fields, signal));
-  }
-
-  /**
-   * Resolves the target of a redirect in the same address family.
-   * @throws {TrackerError} NOT_ALLOWED, UNREACHABLE, STOPPED
-   */
-  async #follow(to: URL, from: HostAddress, signal: AbortSignal): Promise<HostAddress> {
-    const host = to.hostname.replace(/^\[|\]$/g, '');
-    const address = (await this.#addressesOf(host, signal)).get(from.family);
-    if (address === undefined) {
-      throw new TrackerError('UNREACHABLE', `the tracker redirects to ${host}, which has no IPv${from.family} address`);
-    }
-    const refusal = refusalToAsk(webRequest(to), address, from.address);
-    if (refusal) throw new TrackerError('NOT_ALLOWED', `the tracker's redirect to ${host} is not followed: ${refusal}`);
-    return { family: from.family, address };
-  }
 }
 
-/** Describes the first request to the tracker. A UDP tracker gets its path only later, and never a user name. */
-function requestTo({ protocol, path, href }: TrackerUrl): TrackerRequest {
-  return protocol === 'udp' ? { protocol, path, namesUser: false } : webRequest(new URL(href));
-}
-
-function webRequest({ protocol, pathname, search, username, password }: URL): TrackerRequest {
-  return {
-    protocol: protocol === 'https:' ? 'https' : 'http',
-    path: pathname + search,
-    namesUser: username !== '' || password !== '',
-  };
-}
-
-/** Removes duplicate trackers and keeps the first of each. */
+/** Removes the trackers that cannot be asked, and duplicates except for the first of each. */
 function distinctUrls(tiers: readonly (readonly string[])[]): TrackerUrl[][] {
   const seen = new Set<string>();
-  return tiers
-    .map((tier) =>
-      tier.flatMap((text) => {
-        const url = seen.has(text) ? undefined : usable(text);
-        seen.add(text);
-        return url ?? [];
-      }),
-    )
-    .filter((tier) => tier.length > 0);
-}
-
-function usable(text: string): TrackerUrl | undefined {
-  try {
-    return parseTrackerUrl(text);
-  } catch (error) {
-    // Torrents may list trackers that we do not support, such as wss://. Skip them.
-    return ignoreTrackerError(error);
-  }
+  const isNew = (text: string) => {
+    const isKnown = seen.has(text);
+    seen.add(text);
+    return !isKnown;
+  };
+  const distinct = tiers.map((tier) => tier.filter(isNew).filter(isTrackerUrl).map(parseTrackerUrl));
+  return distinct.filter((tier) => tier.length > 0);
 }

@@ -33,7 +33,11 @@ export class TrackerError extends CodedError<TrackerErrorCode> {
   /** When to ask the tracker again, if it says so (BEP 31). Infinity means never. */
   readonly retryAfterMs: number | undefined;
 
-  constructor(code: TrackerErrorCode, message: string, options: ErrorOptions & { retryAfterMs?: number } = {}) {
+  constructor(
+    code: TrackerErrorCode,
+    message: string,
+    options: ErrorOptions & { retryAfterMs?: number | undefined } = {},
+  ) {
     super(code, message, options);
     this.retryAfterMs = options.retryAfterMs;
   }
@@ -48,6 +52,22 @@ export function refusalOf(error: TrackerError): TrackerError | undefined {
   if (code === 'REFUSED' || code === 'NOT_ALLOWED') return error;
   return code === 'NO_TRACKER' && cause instanceof TrackerError ? refusalOf(cause) : undefined;
 }
+
+/** Returns the most informative of the errors of a tracker's addresses. */
+export function likeliest(errors: readonly unknown[]): unknown {
+  const rank = (error: unknown) => (error instanceof TrackerError ? LIKELIEST.indexOf(error.code) : -1);
+  return errors.toSorted((a, b) => rank(a) - rank(b))[0];
+}
+
+/** Errors from the tracker itself say more than network errors of one address. Our own errors come before both. */
+const LIKELIEST: readonly TrackerErrorCode[] = [
+  'STOPPED',
+  'REFUSED',
+  'NOT_ALLOWED',
+  'MALFORMED_REPLY',
+  'NO_ANSWER',
+  'UNREACHABLE',
+];
 
 /** For `catch`, where the caller can do without an answer. Any other error is a bug, and is thrown again. */
 export function ignoreTrackerError(error: unknown): undefined {

@@ -11,16 +11,9 @@ import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { AnnounceFields } from '../announcement.ts';
 import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { TestUdpTracker } from './testing/test-udp-tracker.ts';
-import {
-  FIRST_ATTEMPT_MS,
-  MAX_DOUBLINGS,
-  MAX_UNANSWERED,
-  type UdpTrackerAddress,
-  UdpTrackers,
-} from './udp-trackers.ts';
+import { type UdpTrackerAddress, UdpTrackers } from './udp-trackers.ts';
 
-const PATIENT = { firstMs: 10_000, attempts: 9 };
-const PATIENCE_OF_BEP_15 = { firstMs: FIRST_ATTEMPT_MS, attempts: MAX_DOUBLINGS + 1 };
+const PATIENT = { waitMs: 10_000, copies: 9 };
 const NEVER = new AbortController().signal;
 
 test('sends the given fields and returns the reply of the tracker', async () => {
@@ -61,52 +54,20 @@ test('shares a socket and one connection ID among many announces to a tracker', 
   assert.equal(new Set(tracker.announces.map(({ sha1 }) => sha1)).size, 500);
 });
 
-test('sends a bounded number of announces to a tracker that does not reply', async () => {
-  await using tracker = await TestUdpTracker.open();
-  await using udp = open();
-  const answering = Array.from({ length: 3 * MAX_UNANSWERED }, () =>
-    udp.announce(at(tracker), fields(), PATIENT, NEVER),
-  );
-  tracker.manner = ({ kind }) => (kind === 'connect' ? 'reply' : 'silence');
-  await waitFor('the allowed number of announces', () => tracker.announces.length === MAX_UNANSWERED);
-  // This does not delay another tracker.
-  await using other = await TestUdpTracker.open();
-  await udp.announce(at(other), fields(), PATIENT, NEVER);
-  assert.equal(tracker.announces.length, MAX_UNANSWERED);
-  const ended = Promise.allSettled(answering);
-  await udp[Symbol.asyncDispose]();
-  for (const each of await ended) assert.equal(each.status === 'rejected' && each.reason.code, 'STOPPED');
-});
-
-test('doubles the timeout after each attempt without a reply, and resets it after a reply (BEP 15)', async () => {
+test('repeats a request unchanged, so that a slow reply to the first copy counts', async () => {
   await using tracker = await TestUdpTracker.open();
   const clock = new TestClock();
-  const waits: number[] = [];
-  const after = (ms: number, ring: () => void) => {
-    waits.push(ms);
-    return clock.after(ms, ring);
+  await using udp = open(clock);
+  tracker.manner = (_, count) => {
+    if (count % 3 === 0) return 'reply';
+    clock.tick(PATIENT.waitMs);
+    return 'silence';
   };
-  // The time stops at the fourth connect request, so that the connection ID never expires.
-  await using udp = open({ ...clock, after, now: () => Math.min(clock.now(), 105_000) });
-  const timeOut = () => {
-    clock.tick(waits.at(-1)!);
-    return 'silence' as const;
-  };
-  tracker.manner = (_, count) => (count < 4 || count === 5 ? timeOut() : 'reply');
-  await udp.announce(at(tracker), fields(), PATIENCE_OF_BEP_15, NEVER);
-  assert.deepEqual(
-    tracker.heard.map(({ kind }) => kind),
-    ['connect', 'connect', 'connect', 'connect', 'announce', 'announce'],
-  );
-  assert.deepEqual(waits, [15_000, 30_000, 60_000, 120_000, 15_000, 30_000]);
-
-  waits.length = 0;
-  tracker.manner = timeOut;
-  await assert.rejects(udp.announce(at(tracker), fields(), PATIENCE_OF_BEP_15, NEVER), { code: 'NO_ANSWER' });
-  assert.deepEqual(
-    waits,
-    [15, 30, 60, 120, 240, 480, 960, 1920, 3840].map((seconds) => seconds * 1_000),
-  );
+  await udp.announce(at(tracker), fields(), PATIENT, NEVER);
+  for (const copies of [tracker.connects, tracker.announces]) {
+    assert.equal(copies.length, 3);
+    assert.equal(new Set(copies.map(({ transactionId }) => transactionId)).size, 1);
+  }
 });
 
 test('requests a connection ID no more often for several announces than for one', async () => {
@@ -115,7 +76,7 @@ test('requests a connection ID no more often for several announces than for one'
   tracker.manner = ({ kind }) => (kind === 'connect' && tracker.connects.length < 4 ? 'silence' : 'reply');
   const all: Promise<unknown>[] = [];
   for (let i = 0; i < 10; i++) {
-    all.push(udp.announce(at(tracker), fields(), { firstMs: 250, attempts: 9 }, NEVER));
+    all.push(udp.announce(at(tracker), fields(), { waitMs: 250, copies: 9 }, NEVER));
     await waitFor('the next', () => new Promise((resolve) => setImmediate(() => resolve(true))));
   }
   await Promise.all(all);
@@ -127,14 +88,14 @@ test('gives up after the last attempt and says why', async () => {
   await using tracker = await TestUdpTracker.open();
   await using udp = open();
   tracker.manner = () => 'silence';
-  const asked = udp.announce(at(tracker), fields(), { firstMs: 5, attempts: 4 }, NEVER);
+  const asked = udp.announce(at(tracker), fields(), { waitMs: 5, copies: 4 }, NEVER);
   await assert.rejects(asked, { code: 'NO_ANSWER', message: /did not answer 4 requests/ });
   // The last timeout may end before the tracker reads the last request.
   await waitFor('the last request', () => tracker.heard.length >= 4);
   assert.equal(tracker.heard.length, 4);
 });
 
-test('renews a connection ID after a minute, even in the middle of an announce', async () => {
+test('renews a connection ID after a minute', async () => {
   await using tracker = await TestUdpTracker.open();
   let passedMs = 0;
   await using udp = open({ ...SYSTEM_CLOCK, now: () => passedMs });
@@ -147,16 +108,16 @@ test('renews a connection ID after a minute, even in the middle of an announce',
   await udp.announce(at(tracker), fields(), PATIENT, NEVER);
   assert.equal(tracker.connects.length, 2);
   assert.equal(tracker.announces.at(-1)?.connectionId, tracker.connectionId);
+});
 
+test('gets a new connection ID after a silence, because some trackers ignore one that they have forgotten', async () => {
+  await using tracker = await TestUdpTracker.open();
+  await using udp = open();
+  tracker.checksConnectionId = true;
+  await udp.announce(at(tracker), fields(), PATIENT, NEVER);
   tracker.connectionId++;
-  tracker.manner = ({ kind, connectionId }) => {
-    // The first attempt is lost, and the ID expires before its timeout.
-    if (kind === 'connect' || connectionId === tracker.connectionId) return 'reply';
-    passedMs += 61_000;
-    return 'silence';
-  };
-  await udp.announce(at(tracker), fields(), { firstMs: 500, attempts: 3 }, NEVER);
-  assert.equal(tracker.connects.length, 3);
+  await assert.rejects(udp.announce(at(tracker), fields(), { waitMs: 1, copies: 1 }, NEVER), { code: 'NO_ANSWER' });
+  await udp.announce(at(tracker), fields(), PATIENT, NEVER);
 });
 
 test('reports a refusal, but first retries once if the connection ID may be the cause', async () => {
@@ -227,7 +188,7 @@ test('ends an aborted announce immediately, while another that shares its connec
   tracker.manner = () => 'silence';
   const calledOff = new AbortController();
   const first = udp.announce(at(tracker), fields(), PATIENT, calledOff.signal);
-  const second = udp.announce(at(tracker), fields(), { firstMs: 200, attempts: 9 }, NEVER);
+  const second = udp.announce(at(tracker), fields(), { waitMs: 200, copies: 9 }, NEVER);
   await waitFor('the connect', () => tracker.connects.length > 0);
   calledOff.abort();
   await assert.rejects(first, { code: 'STOPPED' });

@@ -2,26 +2,18 @@ import { encodeAnnounceRequest, encodeConnectRequest } from '../../../bittorrent
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { AddressFamily } from '../../../net/address.ts';
 import { SocketSet } from '../../../net/udp/socket-set.ts';
-import { backoffMs } from '../../../runtime/backoff.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { AnnounceAnswer, AnnounceFields, Patience } from '../announcement.ts';
 import type { MachineNetwork } from '../network/machine-network.ts';
 import { ANY_HOST, type RequestSocket } from '../network/request-socket.ts';
-import { ConcurrencyLimit } from './concurrency-limit.ts';
 import { stopped, TrackerError } from './tracker-error.ts';
 import { udpAnswer, udpFields } from './udp-fields.ts';
-import { endpointKey, type UdpTransaction, UdpTransactions } from './udp-transactions.ts';
+import { type Asking, endpointKey, type UdpTransaction, UdpTransactions } from './udp-transactions.ts';
 import { withTimeout } from './with-timeout.ts';
 
-/** Timeout of the first attempt. It doubles after each attempt without a reply (BEP 15). */
-export const FIRST_ATTEMPT_MS = 15_000;
-/** The timeout doubles at most this often (BEP 15). */
-export const MAX_DOUBLINGS = 8;
 /** A client may use a connection ID for one minute (BEP 15). */
 export const CONNECTION_ID_MS = 60_000;
-/** Announces in flight to one tracker. Further ones wait, so that a thousand contents do not flood it. */
-export const MAX_UNANSWERED = 50;
 /** Maximum number of trackers whose connection IDs are kept. */
 export const MAX_KNOWN_TRACKERS = 1_000;
 
@@ -35,11 +27,18 @@ export interface UdpTrackerAddress {
 
 interface KnownTracker {
   readonly endpoint: PeerEndpoint;
-  readonly limit: ConcurrencyLimit;
   connectionId: bigint | undefined;
   connectedAtMs: number;
-  /** The connect request in flight. */
-  connecting: { readonly transaction: UdpTransaction<'connect'>; sentAtMs: number; waiting: number } | undefined;
+  connecting: Connecting | undefined;
+}
+
+/** A connect request in flight. */
+interface Connecting {
+  readonly transaction: UdpTransaction<'connect'>;
+  /** When its last copy was sent. */
+  sentAtMs: number;
+  /** The announces that wait for it. */
+  waiting: number;
 }
 
 /** Announces all contents to all UDP trackers (BEP 15), over one socket per address family. */
@@ -59,7 +58,7 @@ export class UdpTrackers {
   }
 
   /**
-   * Sends an announce and retries as needed.
+   * Sends an announce, and a connect request before it if necessary.
    * @throws {TrackerError} NO_ANSWER, REFUSED, UNREACHABLE, STOPPED
    */
   async announce(
@@ -74,66 +73,27 @@ export class UdpTrackers {
     });
     if (either.aborted) throw stopped(either);
     const tracker = this.#tracker(endpoint);
-    return await tracker.limit.run(either, () => this.#exchange(socket, tracker, path, fields, patience, either));
-  }
-
-  async #exchange(
-    socket: RequestSocket,
-    tracker: KnownTracker,
-    path: string,
-    fields: AnnounceFields,
-    { firstMs, attempts }: Patience,
-    signal: AbortSignal,
-  ): Promise<AnnounceAnswer> {
-    const limits = { firstMs, longestMs: firstMs * 2 ** MAX_DOUBLINGS };
-    const timeoutMs = (doublings: number) => backoffMs(limits, Math.max(0, doublings));
-    let doublings = 0;
-    let renewed = false;
-    for (let attempt = 0; attempt < attempts; ) {
-      const waitedMs = timeoutMs(Math.min(doublings, MAX_DOUBLINGS) - 1);
-      const waitMs = timeoutMs(doublings);
-      const known = freshId(tracker, this.#scope.clock.now());
-      const connectionId = known ?? (await this.#connect(socket, tracker, waitedMs, waitMs, signal));
-      if (connectionId === undefined) {
-        attempt++;
-        doublings++;
-        continue;
-      }
-      // The tracker is alive, so start again with the shortest timeout.
-      if (known === undefined) doublings = 0;
+    const asking = { ...patience, socket, endpoint, signal: either, mustBeSent: true };
+    const known = freshId(tracker, this.#scope.clock.now());
+    const ask = async (connectionId: bigint) => {
       const request = { ...udpFields(fields, path), connectionId };
       const encode = (transactionId: number) => encodeAnnounceRequest({ ...request, transactionId });
-      const asking = { socket, endpoint: tracker.endpoint, signal, waitMs: timeoutMs(doublings), mustBeSent: true };
-      const answer = (await this.#transactions.ask('announce', encode, asking))?.reply;
-      if (answer === undefined) {
-        attempt++;
-        doublings++;
-      } else if (answer.action === 'announce') {
-        return udpAnswer(answer);
-      } else if (known !== undefined && !renewed) {
-        // The tracker may have restarted and forgotten the ID. Try once with a new one.
-        renewed = true;
-        tracker.connectionId = undefined;
-      } else {
-        throw new TrackerError('REFUSED', `the tracker refused: ${answer.message}`);
-      }
-    }
-    const name = formatEndpoint(tracker.endpoint);
-    throw new TrackerError('NO_ANSWER', `the tracker at udp://${name} did not answer ${attempts} requests`);
+      const answer = await this.#transactions.ask('announce', encode, asking);
+      if (answer?.reply.action !== 'announce') tracker.connectionId = undefined;
+      if (!answer) throw noAnswer(endpoint, patience);
+      return answer.reply;
+    };
+    let reply = await ask(known ?? (await this.#connect(tracker, asking)));
+    // The tracker may have restarted and forgotten the ID. Try once with a new one.
+    if (reply.action === 'error' && known !== undefined) reply = await ask(await this.#connect(tracker, asking));
+    if (reply.action === 'error') throw new TrackerError('REFUSED', `the tracker refused: ${reply.message}`);
+    return udpAnswer(reply);
   }
 
-  /**
-   * Gets a connection ID. All announces to one tracker share one connect request; each resends it after its own
-   * timeout.
-   * @param waitedMs sends nothing if another announce sent the request within this time
-   */
-  async #connect(
-    socket: RequestSocket,
-    tracker: KnownTracker,
-    waitedMs: number,
-    waitMs: number,
-    signal: AbortSignal,
-  ): Promise<bigint | undefined> {
+  /** Gets a connection ID. All announces to one tracker share one connect request. */
+  async #connect(tracker: KnownTracker, asking: Asking & Patience): Promise<bigint> {
+    const { clock } = this.#scope;
+    const { waitMs, copies, signal } = asking;
     tracker.connecting ??= {
       transaction: this.#transactions.begin('connect'),
       sentAtMs: Number.NEGATIVE_INFINITY,
@@ -142,22 +102,22 @@ export class UdpTrackers {
     const { connecting } = tracker;
     const { transaction } = connecting;
     connecting.waiting++;
-    // Timers may fire slightly early.
-    const isDue = this.#scope.clock.now() - connecting.sentAtMs >= waitedMs * 0.9;
-    if (isDue) connecting.sentAtMs = this.#scope.clock.now();
-    const asking = { socket, endpoint: tracker.endpoint, signal, waitMs, mustBeSent: true };
-    const answer = isDue
-      ? transaction.ask(encodeConnectRequest(transaction.id), asking)
-      : withTimeout(this.#scope.clock, waitMs, signal, transaction.answer);
     try {
-      const reply = (await answer)?.reply;
-      if (reply?.action === 'error') {
-        throw new TrackerError('REFUSED', `the tracker refused: ${reply.message}`);
+      for (let copy = 0; copy < copies; copy++) {
+        // Another announce may just have sent a copy. Timers may fire slightly early.
+        const isDue = clock.now() - connecting.sentAtMs >= waitMs * 0.9;
+        if (isDue) connecting.sentAtMs = clock.now();
+        const answer = isDue
+          ? await transaction.ask(encodeConnectRequest(transaction.id), { ...asking, copies: 1 })
+          : await withTimeout(clock, waitMs, signal, transaction.answer);
+        if (!answer) continue;
+        const { reply } = answer;
+        if (reply.action === 'error') throw new TrackerError('REFUSED', `the tracker refused: ${reply.message}`);
+        tracker.connectionId = reply.connectionId;
+        tracker.connectedAtMs = connecting.sentAtMs;
+        return reply.connectionId;
       }
-      if (reply === undefined) return undefined;
-      tracker.connectionId = reply.connectionId;
-      tracker.connectedAtMs = connecting.sentAtMs;
-      return reply.connectionId;
+      throw noAnswer(tracker.endpoint, asking);
     } finally {
       if (--connecting.waiting === 0) {
         this.#transactions.end(transaction);
@@ -170,7 +130,6 @@ export class UdpTrackers {
     const key = endpointKey(endpoint);
     const tracker = this.#trackers.get(key) ?? {
       endpoint,
-      limit: new ConcurrencyLimit(MAX_UNANSWERED),
       connectionId: undefined,
       connectedAtMs: 0,
       connecting: undefined,
@@ -182,4 +141,9 @@ export class UdpTrackers {
 
 function freshId({ connectionId, connectedAtMs }: KnownTracker, nowMs: number): bigint | undefined {
   return nowMs - connectedAtMs < CONNECTION_ID_MS ? connectionId : undefined;
+}
+
+function noAnswer(endpoint: PeerEndpoint, { copies }: Patience): TrackerError {
+  const name = formatEndpoint(endpoint);
+  return new TrackerError('NO_ANSWER', `the tracker at udp://${name} did not answer ${copies} requests`);
 }

@@ -47,7 +47,7 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
       if (first) options.checkSource?.(source);
       const onProgress = first && options.onProgress;
       const how = { exclude, followLinks, onSecrets, source, signal };
-      const tiers = trackers.length > 0 ? [trackers] : [];
+      const tiers = trackers.map((url) => [url]);
       const shared = await share({ ...how, ...(onProgress && { onProgress }), trackers: tiers });
       requireFrom(path, shared);
       if (first) first.shared = shared;

@@ -34,6 +34,29 @@ const WebSeedSchema = z
   .meta({ id: 'WebSeed' });
 export type WebSeedView = z.infer<typeof WebSeedSchema>;
 
+const TrackerSchema = z
+  .object({
+    url: z.string().meta({ description: 'Anything that may be a passkey is replaced by `***`' }),
+    isCluster: z
+      .boolean()
+      .optional()
+      .meta({ description: 'True for the cluster that this peer has found or was given' }),
+    state: z.enum(['unused', 'asking', 'working', 'failed']).meta({
+      description:
+        '`working` and `failed` tell how the last announce ended. `asking`: the first one has not ended yet. `unused`: the content is paused, or another tracker is used in its place',
+    }),
+    message: z.string().nullable().meta({ description: 'Why it failed, or its warning' }),
+    peers: count.nullable().meta({ description: 'The number of addresses in its last reply' }),
+    seeders: count.nullable(),
+    leechers: count.nullable(),
+    lastAnnounce: z.number().nullable().meta({ description: 'Unix time in milliseconds' }),
+    nextAnnounce: z.number().nullable().meta({
+      description: 'Unix time in milliseconds; null while it is being asked, and if no announce is planned',
+    }),
+  })
+  .meta({ id: 'ContentTracker' });
+export type TrackerView = z.infer<typeof TrackerSchema>;
+
 const TakenSchema = z
   .object({
     count,
@@ -177,6 +200,10 @@ export const PeerContentSchema = z
     }),
     trackerWarning: z.string().nullable().meta({
       description: 'Message for the user in the last reply of a tracker, for example that it does not list this peer',
+    }),
+    trackers: z.array(TrackerSchema).optional().meta({
+      description:
+        'The trackers of its torrent or link, and the cluster once that has answered; missing if there are none',
     }),
     wrongPieces: count.meta({
       description: 'Pieces that arrived with wrong data since the peer started; they are downloaded again',

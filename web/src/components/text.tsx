@@ -74,3 +74,18 @@ export function RelativeTime({ at, elapsed = false }: { at: number; elapsed?: bo
     </time>
   );
 }
+
+/**
+ * Shows the time until `at` and keeps it up to date: `in 20 s`. The tooltip has the exact time.
+ * @param at Unix time in milliseconds
+ */
+export function TimeUntil({ at }: { at: number }) {
+  const until = useSignal(at);
+  until.value = at;
+  const text = useComputed(() => (until.value > now.value ? `in ${formatDuration(until.value - now.value)}` : 'now'));
+  return (
+    <time dateTime={new Date(at).toISOString()} title={formatSecond(at)}>
+      {text}
+    </time>
+  );
+}

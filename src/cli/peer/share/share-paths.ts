@@ -38,6 +38,7 @@ import type { TransferView } from '../view/transfer-view.ts';
 import { lookFirst } from './look-first.ts';
 import { secretsWarning } from './secret-lines.ts';
 import type { ShareOptions } from './share-options.ts';
+import { checkCluster, TrackerCheck } from './tracker-check.ts';
 
 /** What all paths of one command have in common. */
 type Sharing = SourcePeer & {
@@ -89,7 +90,7 @@ async function run(
     const links = Links && new Links(peer, { host: options.host, port: options.linkPort, onWarning });
     const purpose = options.watch ? 'follow' : options.wait ? 'wait' : 'offer';
     const machines = options.to && new SendToMachines(peer, view, options.json === true, purpose);
-    if (!options.private) void warnOfNobody(peer, view, options);
+    void checkCluster(peer, view, options);
     try {
       await shareAll(resolved, { ...source, options, piped, link: links?.create.bind(links), machines });
     } finally {
@@ -104,7 +105,7 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
   const { isOwn, peer, view, options, machines, signal, signalled } = sharing;
   const versions = isOwn && options.watch ? await showVersions(peer, view, options) : undefined;
   const before = await peer.list();
-  let first: SharedContent | undefined;
+  const shared: SharedContent[] = [];
   let delivery: Delivery | undefined;
   const leftOut = new LeftOutFiles(view);
   const shareOnce = async (path: string, hashing: Sharing, tried: TryOptions | undefined) => {
@@ -130,7 +131,7 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
     const tries = isOwn && options.to && !options.watch ? new DeliveryTries(peer.deliveries) : undefined;
     const content = await shareOnce(path, hashing, tries?.next());
     machines?.follow(content, tries && { tries, again: (tried) => shareOnce(path, hashing, tried) });
-    first ??= content;
+    shared.push(content);
   };
   const shareEach = (hashing: Sharing) => forEachPath(paths, hashing, (path) => shareOne(path, hashing));
   const failure = await (machines ? machines.unlessMistyped(sharing, shareEach) : shareEach(sharing));
@@ -139,14 +140,19 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
   if (signal.aborted && failure) {
     throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
   }
+  const [first] = shared;
   if (!first) throw failure;
   if (delivery && !isOwn) await tellHandedOver(delivery, view).finally(() => view.hint(PUBLIC_HINT));
   else if (options.to) view.hint(PUBLIC_HINT);
   else if (!options.private) tellHowToGet(first, sharing);
+  const served = new AbortController();
+  const checked = { peer, view, options, signal: AbortSignal.any([signal, served.signal]) };
+  const trackers = options.announce?.length ? new TrackerCheck(shared, checked) : undefined;
   if (isOwn) {
+    void trackers?.first().then(() => trackers.untilAllWork());
     const ended = options.wait ? machines!.everywhere(signalled, options.timeout) : signalled;
-    await Promise.race([ended, nothingIsShared(peer, machines)]);
-  }
+    await Promise.race([ended, nothingIsShared(peer, machines)]).finally(() => served.abort());
+  } else await trackers?.first();
   if (failure) throw failure;
   leftOut.requireNone();
 }
@@ -290,19 +296,6 @@ async function showVersions(peer: LocalPeer, view: TransferView, options: ShareO
     }
   };
   return new FollowingView(peer, view, { json: options.json === true, published });
-}
-
-/** Warns if no tracker answers although the user needs one, or has named one. The peer keeps looking for it. */
-async function warnOfNobody(peer: LocalPeer, view: TransferView, options: ShareOptions): Promise<void> {
-  const { localDiscovery, tracker, cluster } = options;
-  if (localDiscovery && !tracker && !cluster) return;
-  try {
-    await peer.locateTracker();
-  } catch (error) {
-    const { code, message } = error as Error & { code?: string };
-    const who = localDiscovery ? 'only this network' : 'nobody';
-    if (code === 'NO_TRACKER') view.warn(`${message}; until a tracker answers, ${who} can find what you share`);
-  }
 }
 
 /**

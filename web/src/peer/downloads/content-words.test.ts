@@ -12,7 +12,6 @@ import {
   progressOf,
   stateOf,
   timeLeft,
-  trackerProblem,
   troubleOf,
   wrongPieces,
 } from './content-words.ts';
@@ -90,11 +89,6 @@ test('nothing private is shown as sharing', () => {
     ['Private', 'Private', 'Received'],
   );
   assert.ok(all.every((each) => isIn(each, 'private', '') && !isIn(each, 'sharing', '')));
-});
-
-test('a network without a tracker is no problem, but a tracker that fails is one', () => {
-  assert.equal(trackerProblem(content({ trackerError: 'no tracker answers', isWithoutTracker: true })), null);
-  assert.equal(trackerProblem(content({ trackerError: 'refused' })), 'refused');
 });
 
 const TAKEN = { count: 1, files: [{ path: '/film', why: 'missing' as const }], isNew: false };

@@ -60,11 +60,6 @@ export function amountOf(content: PeerContentView): string {
     : `${formatBytes(bytesDone)} of ${formatBytes(size)}`;
 }
 
-/** Returns why the trackers fail. A network without a tracker lacks nothing. */
-export function trackerProblem({ trackerError, isWithoutTracker }: PeerContentView): string | null {
-  return isWithoutTracker ? null : trackerError;
-}
-
 function isOnlyPrivate({ isPrivate, publicIn }: PeerContentView): boolean {
   return isPrivate && publicIn === undefined;
 }

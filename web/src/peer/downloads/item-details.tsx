@@ -12,10 +12,11 @@ import { formatPlural } from '../../formatting/numbers.ts';
 import { recheck } from '../peer-actions.ts';
 import { ChunksCard } from './chunks-card.tsx';
 import { type ContentLive, useContentLive } from './content-live.ts';
-import { isEndangered, isFinished, isUndecided, magnetLink, trackerProblem, wrongPieces } from './content-words.ts';
+import { isEndangered, isFinished, isUndecided, magnetLink, wrongPieces } from './content-words.ts';
 import { hasEdits } from './edit-words.ts';
 import { PeersCard } from './peers-card.tsx';
 import { PiecesCard } from './pieces-card.tsx';
+import { TrackersCard } from './trackers-card.tsx';
 import { WebSeedsCard } from './web-seeds-card.tsx';
 
 export function ItemDetails(props: { content: ReadonlySignal<PeerContentView>; isUnfinished: boolean }) {
@@ -46,6 +47,7 @@ export function ItemDetails(props: { content: ReadonlySignal<PeerContentView>; i
               <TorrentFacts content={content} live={live} />
             </Card>
             <PeersCard name={name} live={live} />
+            <TrackersCard content={content} />
             <WebSeedsCard content={content} />
             {!isUnfinished && pieces}
             <ChunksCard content={content} />
@@ -58,7 +60,6 @@ export function ItemDetails(props: { content: ReadonlySignal<PeerContentView>; i
 
 function TorrentFacts({ content, live }: { content: ReadonlySignal<PeerContentView>; live: ContentLive }) {
   const { sha1, name, isPrivate, sentBy, downloaded, uploaded, reused } = content.value;
-  const trackerError = trackerProblem(content.value);
   const map = live.map.value;
   const magnet = magnetLink({ sha1, name });
   const damaged = wrongPieces(content.value);
@@ -90,7 +91,6 @@ function TorrentFacts({ content, live }: { content: ReadonlySignal<PeerContentVi
       )}
       {isPrivate && sentBy === undefined && <Fact label="Private">Announced only to its own trackers (BEP 27)</Fact>}
       {damaged !== undefined && <Fact label="Damaged pieces">{damaged}</Fact>}
-      {trackerError !== null && <Fact label="Tracker error">{trackerError}</Fact>}
     </Facts>
   );
 }

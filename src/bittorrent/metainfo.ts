@@ -16,6 +16,7 @@ import {
   type ListItems,
 } from './bencode.ts';
 import { readWebSeeds } from './bep19.ts';
+import { type LinkTargets, MAX_LINKS, readLinkTarget } from './bep47.ts';
 import { type ContentLayout, layOut } from './content-layout.ts';
 import type { FileTable } from './files/file-table.ts';
 import { hasPadName, PlainEntries } from './files/read-entries.ts';
@@ -52,6 +53,8 @@ export interface ContentInfo extends ContentLayout {
    * update keeps its copies of them.
    */
   readonly withheld?: readonly string[];
+  /** Only in a folder with links (BEP 47). */
+  readonly linkTargets?: LinkTargets;
 }
 
 export interface TorrentInfo extends ContentInfo {
@@ -142,6 +145,7 @@ const DECODING: DecodeOptions = { maxBytes: MAX_METAINFO_BYTES, lenient: true };
 /** The list can be most of a torrent, so each entry goes straight into the table. */
 interface FileList extends ListItems {
   readonly areChecked: boolean;
+  readonly linkTargets?: LinkTargets;
   finish(name: string): FileTable;
 }
 
@@ -150,11 +154,19 @@ function fileList(bytes: Uint8Array, path: readonly string[], written?: WrittenF
     return { path, areChecked: true, read: (at) => at + written.bytes, take() {}, finish: () => written.files };
   const table = new TableBuilder();
   const plain = new PlainEntries(bytes, table);
+  const linkTargets = new Map<number, string>();
+  const take = (entry: BencodeValue): void => {
+    if (!(entry instanceof BencodeDictionary)) throw invalid('files', 'has an entry that is not a dictionary');
+    const file = folderFile(entry);
+    if (file.kind === 'link' && linkTargets.size < MAX_LINKS) linkTargets.set(table.count, readLinkTarget(entry));
+    table.add(file);
+  };
   return {
     path,
     areChecked: false,
+    linkTargets,
     read: (at) => plain.read(at),
-    take: (entry) => table.add(folderFile(entry)),
+    take,
     finish: (name) => table.finish(name),
   };
 }
@@ -202,7 +214,9 @@ function readInfo(
   const valid = inFolder.areChecked ? files : withValidPaths(files, paths);
   const withheld = readWithheld(info.get(WITHHELD_KEY));
   const ours = { ...isSent, ...(withheld && { withheld }) };
-  return { ...layout, name: valid.top, files: valid, infoHash, infoBytes, pieceHashes, isPrivate, ...ours };
+  const { linkTargets } = inFolder;
+  const links = isFolder && linkTargets?.size ? { linkTargets } : undefined;
+  return { ...layout, name: valid.top, files: valid, infoHash, infoBytes, pieceHashes, isPrivate, ...links, ...ours };
 }
 
 /** These paths are only shown, or compared with known ones, so they may be any text. */
@@ -223,8 +237,7 @@ function singleFile(info: BencodeDictionary): NewEntry {
   return { path: [], length: lengthOf(info), ...attributes(info, false) };
 }
 
-function folderFile(entry: BencodeValue): NewEntry {
-  if (!(entry instanceof BencodeDictionary)) throw invalid('files', 'has an entry that is not a dictionary');
+function folderFile(entry: BencodeDictionary): NewEntry {
   const shape = attributes(entry, true);
   // Pad files need no path, and are never written.
   const path =

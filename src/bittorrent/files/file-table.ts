@@ -7,7 +7,7 @@ import { PathIndex } from './path-index.ts';
 /**
  * - `file`: bytes on disk.
  * - `pad`: zeros that are not stored on disk (BEP 47).
- * - `link`: a symbolic link (BEP 47), which has no bytes. It is never created, because a stranger chose its target.
+ * - `link`: a symbolic link (BEP 47), which has no bytes. `ContentInfo.linkTargets` has its target.
  */
 export type FileKind = 'file' | 'pad' | 'link';
 

@@ -6,7 +6,9 @@ import type { Manifest, ManifestChunks } from '../base/manifest/manifest.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { FileCalls } from '../disk/disk-files.ts';
 import { applyTree, removeTree, type TreeRoot, unlockFolders } from '../disk/tree/apply-tree.ts';
+import { refusedLinks, type TorrentTree, torrentTree } from '../disk/tree/torrent-tree.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
+import { appliedHash } from './applied-hash.ts';
 import type { ChunkStore } from './chunk-store.ts';
 import type { Applied, PeerDatabase } from './database.ts';
 import { SourceAttributes } from './source-attributes.ts';
@@ -30,6 +32,8 @@ interface Loaded {
  * Applies the manifest of a download to its files, folders and links. The table APPLIED says how far that has come, so
  * that it continues after a crash, and is not repeated over what the user changes later. Methods throw `FileError` and
  * `StorageError`.
+ *
+ * A torrent of another program may list links itself (BEP 47). They take the place of a manifest's folders and links.
  */
 export class AppliedManifest {
   readonly #options: AppliedManifestOptions;
@@ -37,6 +41,8 @@ export class AppliedManifest {
   /** Of the stored manifest; undefined if there is none. */
   #hash: string | undefined;
   #applied: Applied | undefined;
+  /** Undefined while the content is idle, and if its torrent has no links. */
+  #torrentTree: TorrentTree | undefined;
   /** Undefined while the content is idle. */
   #loaded: Loaded | undefined;
   /** The manifest whose links and empty folders are on the disk, after another one has replaced it. */
@@ -48,14 +54,19 @@ export class AppliedManifest {
     this.#options = options;
     this.#sha1 = formatInfoHash(options.info.infoHash);
     this.#hash = options.database.manifestHash(this.#sha1);
-    this.#applied = this.#hash === undefined ? undefined : options.database.applied(this.#sha1);
+    this.#applied = this.#wanted === undefined ? undefined : options.database.applied(this.#sha1);
     // Hashing may complete a part.
     if (options.store.doubtful.count > 0) this.#tellStore();
   }
 
   /** True if there is nothing to apply. */
   get isDone(): boolean {
-    return this.#hash === undefined || (this.#applied?.hash === this.#hash && this.#applied.isDone);
+    return this.#wanted === undefined || (this.#applied?.hash === this.#wanted && this.#applied.isDone);
+  }
+
+  /** True if the torrent has links, and only a release that ignores them has worked on the download. */
+  get hasIgnoredLinks(): boolean {
+    return this.#options.info.linkTargets !== undefined && this.#applied === undefined;
   }
 
   /** True if `load` has nothing to do. */
@@ -77,7 +88,7 @@ export class AppliedManifest {
   *replace(hash: string, manifest: Manifest, save: () => void): Steps {
     const former = this.#applied && this.#applied.hash === this.#hash ? (yield* this.#loading()).manifest : undefined;
     save();
-    this.#former ??= former;
+    if (!this.#options.info.linkTargets) this.#former ??= former;
     this.#formerOfFiles = former;
     this.#hash = hash;
     this.#use(manifest);
@@ -87,18 +98,18 @@ export class AppliedManifest {
   /** Call this before files are written, once no chunk is doubtful. */
   *prepare(): Steps {
     const { store, info } = this.#options;
-    if (this.#hash === undefined || store.doubtful.count > 0) return;
+    if (this.#wanted === undefined || store.doubtful.count > 0) return;
     if (!this.isDone) yield* this.load();
     this.#tellStore();
     if (this.isDone && !store.isUnfinished) return;
-    if (this.#applied && info.isFolder) yield* unlockFolders(yield* this.#treeRoot());
-    if (this.#applied?.hash !== this.#hash) store.applyAttributes();
+    if (this.#hash !== undefined && this.#applied && info.isFolder) yield* unlockFolders(yield* this.#treeRoot());
+    if (this.#applied?.hash !== this.#wanted) store.applyAttributes();
     this.#save(false);
   }
 
   /** Call this if the user chooses other files, which may need other folders. */
   reopen(): void {
-    if (this.#hash !== undefined && this.isDone) this.#save(false);
+    if (this.#wanted !== undefined && this.isDone) this.#save(false);
   }
 
   /**
@@ -107,17 +118,18 @@ export class AppliedManifest {
    */
   *finish(): Steps<NotCopied[]> {
     if (this.isDone) return [];
-    const { info, calls } = this.#options;
+    const { info, store, calls } = this.#options;
     const notCopied = info.isFolder ? yield* applyTree(yield* this.#treeRoot(), this.#former, calls) : [];
+    const refused = this.#torrentTree ? refusedLinks(this.#torrentTree, info.files, store.unwanted) : [];
     this.#save(true);
     this.#former = undefined;
     this.#formerOfFiles = undefined;
-    return notCopied;
+    return [...refused, ...notCopied];
   }
 
   /** Creates the links and empty folders of a finished download again. It changes no file. */
   *restoreTree(): Steps {
-    if (this.#hash === undefined || !this.isDone) return;
+    if (this.#wanted === undefined || !this.isDone) return;
     yield* applyTree(yield* this.#treeRoot(), undefined, this.#options.calls);
     this.rest();
   }
@@ -125,7 +137,7 @@ export class AppliedManifest {
   /** Deletes the files that this peer created, and then its links and empty folders. */
   *deleteAll(): Steps {
     // Once the files are gone, nothing may show whose folder it is.
-    const root = this.#hash !== undefined && this.#options.info.isFolder ? yield* this.#treeRoot() : undefined;
+    const root = this.#wanted !== undefined && this.#options.info.isFolder ? yield* this.#treeRoot() : undefined;
     if (root) yield* unlockFolders(root);
     this.#options.store.deleteFiles();
     if (root) yield* removeTree(root);
@@ -134,6 +146,12 @@ export class AppliedManifest {
   /** Frees the memory of the manifest until it is needed again. */
   rest(): void {
     this.#loaded = undefined;
+    this.#torrentTree = undefined;
+  }
+
+  /** What APPLIED must have in the end; undefined if there is nothing to apply. */
+  get #wanted(): string | undefined {
+    return appliedHash(this.#hash, this.#options.info);
   }
 
   #tellStore(): void {
@@ -143,8 +161,8 @@ export class AppliedManifest {
   }
 
   #save(isDone: boolean): void {
-    if (this.#applied?.hash === this.#hash && this.#applied?.isDone === isDone) return;
-    const applied = { hash: this.#hash!, isDone };
+    if (this.#applied?.hash === this.#wanted && this.#applied?.isDone === isDone) return;
+    const applied = { hash: this.#wanted!, isDone };
     this.#options.database.saveApplied(this.#sha1, applied);
     this.#applied = applied;
   }
@@ -163,9 +181,10 @@ export class AppliedManifest {
     const { database, store, info, folder } = this.#options;
     const sinceMs = database.added(this.#sha1);
     const { folderOwner } = store;
+    if (info.linkTargets) this.#torrentTree ??= yield* torrentTree(info);
     return {
       top: join(folder, info.files.top),
-      tree: (yield* this.#loading()).manifest,
+      tree: this.#torrentTree ?? (yield* this.#loading()).manifest,
       files: info.files,
       unwanted: store.unwanted,
       isOwnFolder: folderOwner === 'peer',

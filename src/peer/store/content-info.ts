@@ -15,7 +15,7 @@ export interface PassedInfo extends Omit<ContentInfo, 'files'> {
 }
 
 export function passInfo(info: ContentInfo): PassedInfo {
-  const { name, isFolder, size, pieceLength, pieceCount, infoHash, isPrivate, sent, withheld } = info;
+  const { name, isFolder, size, pieceLength, pieceCount, infoHash, isPrivate, sent, withheld, linkTargets } = info;
   // A view would take the whole torrent along.
   const pieceHashes = new Uint8Array(info.pieceHashes);
   const passed = { name, isFolder, size, pieceLength, pieceCount, infoHash, isPrivate, pieceHashes };
@@ -23,6 +23,7 @@ export function passInfo(info: ContentInfo): PassedInfo {
     ...passed,
     files: info.files.columns,
     ...(withheld && { withheld }),
+    ...(linkTargets && { linkTargets }),
     ...(sent && { sent: { ...sent, secret: new Uint8Array(sent.secret) } }),
   };
 }

@@ -46,7 +46,7 @@ export type FileTable = (typeof FILE_TABLES)[number];
  *   download has it with `--atomic`. Further bits of `shared` hold `SharedAs`.
  * - MADE: the identities of the files that this peer created. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
- * - APPLIED: how much of which manifest the files of a download have got (`Applied`).
+ * - APPLIED: how much of which manifest the files of a download have got (`Applied`). See also `appliedHash`.
  * - ENTRY: the items of the user's list (`entry-table.ts`).
  * - JOB: what releases up to 0.5.0 had instead. It is empty once `compat/former-jobs.ts` has run.
  * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's

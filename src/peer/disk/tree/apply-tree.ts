@@ -8,20 +8,20 @@ import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts'
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import { currentUmask } from '../../../runtime/files/umask.ts';
 import type { Steps } from '../../../runtime/steps.ts';
-import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/manifest/manifest.ts';
+import { MODE_BITS } from '../../base/manifest/manifest.ts';
 import { COARSEST_US, HAS_MODES } from '../disk-attributes.ts';
 import { fileError } from '../disk-errors.ts';
 import { type FileCalls, SYNC_ALL_FROM } from '../disk-files.ts';
 import { codeOf } from '../system-errors.ts';
 import { CopyFolder, type Found, Refusal, setFolderMode, type TreeRoot, targetOf } from './copy-folder.ts';
 import { judgeLinks, judgeNames } from './judge-entries.ts';
-import type { NotCopied, Tree } from './tree.ts';
+import type { NotCopied, Tree, TreeFolder, TreeLink } from './tree.ts';
 import { unchosenTargets } from './unchosen-targets.ts';
 import { keyOf, wantedTree } from './wanted-tree.ts';
 
 export type { TreeRoot };
 
-type TreeEntry = ManifestFolder | ManifestLink;
+type TreeEntry = TreeFolder | TreeLink;
 
 /** Without these rights, the peer could neither verify the files in a folder nor pass them on. */
 const OWNER_ENTERS = 0o500;
@@ -60,7 +60,7 @@ export function* applyTree(
 
 /** Lets the owner write to this peer's folders that are read-only like their sources, until the next `applyTree`. */
 export function* unlockFolders(root: TreeRoot): Steps {
-  const locked = root.tree.folders.filter(({ mode }) => (mode & OWNER_WRITES) === 0);
+  const locked = root.tree.folders.filter(({ mode }) => mode !== undefined && (mode & OWNER_WRITES) === 0);
   if (locked.length === 0 || !HAS_MODES) return;
   const copy = new CopyFolder(root);
   for (const { path } of wantedTree({ folders: locked, links: [] }, root.files).folders) {
@@ -108,9 +108,9 @@ class Applying {
   }
 
   /** Returns the links that the copy has afterwards. */
-  *#makeLinks(tree: Tree, before: Tree): Steps<ManifestLink[]> {
+  *#makeLinks(tree: Tree, before: Tree): Steps<TreeLink[]> {
     const former = yield* byPath(before.links);
-    const formerTarget = ({ path }: ManifestLink) => former.get(keyOf(path))?.target;
+    const formerTarget = ({ path }: TreeLink) => former.get(keyOf(path))?.target;
     const placed = yield* this.#tryAll(tree.links, 'link', (link) => this.#findFullPath(link, formerTarget(link)));
     const { top, allowsHidden } = this.#copy;
     const refused = yield* judgeLinks(placed, { top, allowsHidden, planned: placed });
@@ -123,7 +123,7 @@ class Applying {
     return yield* this.#tryAll(linked, 'link', (link) => this.#removeIfRefused(link, late.get(link)));
   }
 
-  #makeFolder({ path, mode }: ManifestFolder): void {
+  #makeFolder({ path, mode = MODE_BITS }: TreeFolder): void {
     const { fullPath, stats } = this.#copy.find(path);
     if (stats?.isDirectory()) return;
     if (stats) throw new Refusal(IN_THE_WAY);
@@ -139,7 +139,7 @@ class Applying {
   }
 
   /** @throws {Refusal} unless the place of a link is free, or has this link or the former one */
-  #findFullPath({ path, target }: ManifestLink, formerTarget: string | undefined): Found {
+  #findFullPath({ path, target }: TreeLink, formerTarget: string | undefined): Found {
     const found = this.#copy.find(path);
     const there = targetOf(found);
     const isFormer = there !== undefined && there === formerTarget && this.#copy.isOurs(found);
@@ -147,7 +147,7 @@ class Applying {
     return found;
   }
 
-  #makeLink(link: ManifestLink, formerTarget: string | undefined): void {
+  #makeLink(link: TreeLink, formerTarget: string | undefined): void {
     const found = this.#findFullPath(link, formerTarget);
     if (targetOf(found) === link.target) return;
     if (found.stats) replaceLink(link.target, found.fullPath);
@@ -155,13 +155,14 @@ class Applying {
     this.#copy.created(found.fullPath);
   }
 
-  #removeIfRefused(link: ManifestLink, reason: string | undefined): void {
+  #removeIfRefused(link: TreeLink, reason: string | undefined): void {
     if (reason === undefined) return;
     this.#copy.removeLink(link);
     throw new Refusal(reason);
   }
 
-  #setMode({ path, mode }: ManifestFolder, formerMode: number | undefined): void {
+  #setMode({ path, mode }: TreeFolder, formerMode: number | undefined): void {
+    if (mode === undefined) return;
     const found = this.#copy.find(path);
     if (!found.stats?.isDirectory()) return;
     if (!HAS_MODES) {
@@ -187,6 +188,7 @@ class Applying {
   }
 
   #setTime({ path, mtimeUs }: TreeEntry): void {
+    if (mtimeUs === undefined) return;
     const found = this.#copy.find(path);
     const offUs = ({ stats }: Found) => (stats ? Math.abs(Number(stats.mtimeNs / 1_000n) - mtimeUs) : 0);
     if (offUs(found) === 0 || !this.#copy.isOurs(found)) return;

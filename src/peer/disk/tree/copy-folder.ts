@@ -13,12 +13,11 @@ import { basename, dirname, join, sep } from 'node:path';
 import type { FileTable } from '../../../bittorrent/files/file-table.ts';
 import { isStorable } from '../../../bittorrent/torrent-paths.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
-import type { ManifestLink } from '../../base/manifest/manifest.ts';
 import { identityOf, isNumber } from '../file-identity.ts';
 import { LOCAL_PATHS } from '../local-paths.ts';
 import { RealFolders } from '../real-folders.ts';
 import { realPathOf } from './source-links.ts';
-import type { Tree } from './tree.ts';
+import type { Tree, TreeLink } from './tree.ts';
 import type { FileSet } from './wanted-tree.ts';
 
 /** A copy of a shared folder on this machine. */
@@ -113,7 +112,7 @@ export class CopyFolder {
   }
 
   /** Removes a link if it is this peer's and still has its target. @throws as `find` */
-  removeLink({ path, target }: ManifestLink): void {
+  removeLink({ path, target }: TreeLink): void {
     const found = this.find(path);
     if (targetOf(found) !== target || !this.isOurs(found)) return;
     unlinkSync(found.fullPath);

@@ -1,10 +1,9 @@
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
-import type { ManifestFolder } from '../../base/manifest/manifest.ts';
+import type { Manifest, ManifestFolder } from '../../base/manifest/manifest.ts';
 import type { FileCopies, FollowedLinks } from '../file-layer.ts';
 import type { FoundFile, FoundFiles } from './found-files.ts';
 import type { OwnData } from './own-data.ts';
-import type { Tree } from './tree.ts';
 
 // The library declares the first three types too, and explains them (../../control/peer-control.ts).
 
@@ -48,7 +47,7 @@ export interface ScanChoices extends SourceChoices {
 }
 
 /** A file or folder to share, as it was found on the disk. */
-export interface Source extends Tree {
+export interface Source extends Pick<Manifest, 'folders' | 'links'> {
   /** The name of the torrent, which is the last name in the path, even if that is a link. */
   readonly name: string;
   /** The folder that contains the file or folder `name`. */

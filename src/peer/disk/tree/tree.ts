@@ -1,7 +1,22 @@
-import type { Manifest } from '../../base/manifest/manifest.ts';
+import type { Attributes } from '../../base/manifest/manifest.ts';
 
-/** What a folder has besides its files: all its folders, each before those inside it, and its links. */
-export type Tree = Pick<Manifest, 'folders' | 'links'>;
+/** What a folder has besides its files: its folders, each before those inside it, and its links. */
+export interface Tree {
+  readonly folders: readonly TreeFolder[];
+  readonly links: readonly TreeLink[];
+}
+
+/** See `ManifestFolder`. Only a manifest has modes and times. */
+export interface TreeFolder extends Partial<Attributes> {
+  readonly path: readonly string[];
+}
+
+/** See `ManifestLink`. */
+export interface TreeLink {
+  readonly path: readonly string[];
+  readonly target: string;
+  readonly mtimeUs?: number;
+}
 
 /** Something of the source that its copy lacks. */
 export interface NotCopied {

@@ -1,7 +1,8 @@
 import type { FileTable } from '../../../bittorrent/files/file-table.ts';
-import type { ManifestLink } from '../../base/manifest/manifest.ts';
 import { plainTarget, targetBetween } from './link-target.ts';
-import type { Tree } from './tree.ts';
+import type { Tree, TreeLink } from './tree.ts';
+
+type TreeOf<Link> = Pick<Tree, 'folders'> & { readonly links: readonly Link[] };
 
 /** Indexes of files in a torrent. */
 export interface FileSet {
@@ -13,12 +14,20 @@ export interface FileSet {
  * link or a folder without files belongs to the nearest folder that has files, and is wanted if all of those are.
  * @param files with the paths that they have on this disk (`infoSavedAs`)
  */
-export function wantedTree(tree: Tree, files: FileTable, unwanted?: FileSet): Tree {
+export function wantedTree<Link extends TreeLink>(
+  tree: TreeOf<Link>,
+  files: FileTable,
+  unwanted?: FileSet,
+): TreeOf<Link> {
   const isPartial = unwanted && files.some((index) => unwanted.has(index) && files.isStored(index));
   return renamed(isPartial ? chosen(tree, files, unwanted) : tree, files);
 }
 
-function chosen({ folders, links }: Tree, files: FileTable, unwanted: FileSet): Tree {
+function chosen<Link extends TreeLink>(
+  { folders, links }: TreeOf<Link>,
+  files: FileTable,
+  unwanted: FileSet,
+): TreeOf<Link> {
   // The folders that have wanted files somewhere below them, and those that have others.
   const [withWanted, withOthers] = [new Set<string>(), new Set<string>()];
   for (const index of files.stored()) {
@@ -42,7 +51,7 @@ function chosen({ folders, links }: Tree, files: FileTable, unwanted: FileSet): 
 }
 
 /** Follows the files whose names this disk cannot store. */
-function renamed(tree: Tree, files: FileTable): Tree {
+function renamed<Link extends TreeLink>(tree: TreeOf<Link>, files: FileTable): TreeOf<Link> {
   if (!files.hasRenamedFiles) return tree;
   /** The last name of each changed file or folder, by its path in the torrent. */
   const names = new Map<string, string>();
@@ -54,7 +63,7 @@ function renamed(tree: Tree, files: FileTable): Tree {
   }
   if (names.size === 0) return tree;
   const onDisk = (path: readonly string[]) => path.map((name, at) => names.get(keyOf(path, at + 1)) ?? name);
-  const targetOnDisk = ({ path, target }: ManifestLink) => {
+  const targetOnDisk = ({ path, target }: TreeLink) => {
     const plain = plainTarget(target, path.length - 1);
     if (!plain) return target;
     const end = [...path.slice(0, path.length - 1 - plain.ups), ...plain.names];

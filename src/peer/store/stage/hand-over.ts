@@ -54,7 +54,7 @@ export function handOverOf(place: Place, switched: Switched, verified?: Verified
     kept,
     replaced:
       keptIn === undefined ? undefined : { folder: join(place.folder, keptIn), files: retiredBy(change).length },
-    notCopied: [...removeEscapingLinks(next, folder, live), ...notKept(refused, 'mode')],
+    notCopied: [...next.refusedLinks, ...removeEscapingLinks(next, folder, live), ...notKept(refused, 'mode')],
     hasChanged: !isRepair || shown !== undefined || changedPaths(change).length + change.files.length > 0,
     record: {
       sha1,

@@ -9,6 +9,7 @@ import { ZEROS } from '../../base/manifest/manifest.ts';
 import { type FileState, timesOf } from '../../disk/file-layer.ts';
 import { hasOnlyFiles } from '../../disk/has-only-files.ts';
 import { areZeros } from '../../disk/holes.ts';
+import type { Tree } from '../../disk/tree/tree.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { changedIn } from '../database.ts';
@@ -57,6 +58,11 @@ export class LiveVersion extends LocalVersion {
     for (const piece of record.chunks.map((offset) => offset / pieceLength)) {
       if (Number.isInteger(piece) && piece < pieceCount) this.#have.add(piece);
     }
+  }
+
+  /** Until this peer has created the links of a torrent, whatever is at their paths is the user's. */
+  override get wholeTree(): Tree | undefined {
+    return this.record.isApplied ? super.wholeTree : this.manifest;
   }
 
   get folderOwner(): FolderOwner {

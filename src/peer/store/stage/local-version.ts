@@ -1,9 +1,12 @@
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
+import { atOnce } from '../../../runtime/steps.ts';
 import { Bitfield } from '../../base/bitfield.ts';
-import type { Manifest, ManifestFolder, ManifestLink } from '../../base/manifest/manifest.ts';
+import type { Manifest } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
+import { refusedLinks, type TorrentTree, torrentTree } from '../../disk/tree/torrent-tree.ts';
+import type { NotCopied, Tree, TreeFolder, TreeLink } from '../../disk/tree/tree.ts';
 import { wantedTree } from '../../disk/tree/wanted-tree.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { storedInfo } from '../content-info.ts';
@@ -25,6 +28,7 @@ export class LocalVersion {
   #manifestBytes: Uint8Array | undefined;
   #manifest: Manifest | undefined;
   #manifestHash: string | undefined;
+  #torrentTree: TorrentTree | undefined;
 
   /** @param info its torrent with these paths, if that is parsed already */
   constructor({ savedAs }: Place, record: VersionRecord, info?: ContentInfo) {
@@ -77,11 +81,23 @@ export class LocalVersion {
     return this.info.files.indexOf(path);
   }
 
-  /** The wanted folders and links of its manifest, by their paths as in a `Change`. */
-  get tree(): { readonly folders: Map<string, ManifestFolder>; readonly links: Map<string, ManifestLink> } {
+  /** All folders and links: those that its torrent lists, or else those of its manifest. */
+  get wholeTree(): Tree | undefined {
+    return this.#treeOfTorrent() ?? this.manifest;
+  }
+
+  /** The wanted links of its torrent that `wholeTree` lacks. */
+  get refusedLinks(): NotCopied[] {
+    const tree = this.#treeOfTorrent();
+    return tree ? refusedLinks(tree, this.info.files, this.unwanted) : [];
+  }
+
+  /** The wanted folders and links of `wholeTree`, by their paths as in a `Change`. */
+  get tree(): { readonly folders: Map<string, TreeFolder>; readonly links: Map<string, TreeLink> } {
     const unwanted = this.unwanted.count > 0 ? this.unwanted : undefined;
-    const { folders = [], links = [] } = this.manifest ? wantedTree(this.manifest, this.info.files, unwanted) : {};
-    const byPath = <Entry extends ManifestFolder | ManifestLink>(entries: readonly Entry[]) =>
+    const { wholeTree } = this;
+    const { folders = [], links = [] } = wholeTree ? wantedTree(wholeTree, this.info.files, unwanted) : {};
+    const byPath = <Entry extends TreeFolder | TreeLink>(entries: readonly Entry[]) =>
       new Map(entries.map((entry) => [[this.savedAs, ...entry.path].join('/'), entry]));
     return { folders: byPath(folders), links: byPath(links) };
   }
@@ -89,5 +105,10 @@ export class LocalVersion {
   /** Returns the path of a file while it is unfinished. */
   partPath(index: number): string {
     return this.#parts.partPath(index).join('/');
+  }
+
+  #treeOfTorrent(): TorrentTree | undefined {
+    if (this.info.linkTargets) this.#torrentTree ??= atOnce(torrentTree(this.info));
+    return this.#torrentTree;
   }
 }

@@ -1,6 +1,7 @@
 import { currentUmask } from '../../../runtime/files/umask.ts';
-import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/manifest/manifest.ts';
+import { MODE_BITS } from '../../base/manifest/manifest.ts';
 import type { ArrivingFile, Change, Displaced, Touched, TouchedFile } from '../../disk/switch/change.ts';
+import type { TreeFolder, TreeLink } from '../../disk/tree/tree.ts';
 import { linkMark, type WantedAttributes } from '../../disk/work-folders/entries.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { VersionTree } from '../../disk/work-folders/version-folders.ts';
@@ -48,8 +49,8 @@ export class ChangePlan {
   /** The paths of the rewritten caches that `change` retires as if they were the old version's. */
   readonly caches: string[] = [];
   readonly #umask = currentUmask();
-  readonly #oldFolders: ReadonlyMap<string, ManifestFolder>;
-  readonly #oldLinks: ReadonlyMap<string, ManifestLink>;
+  readonly #oldFolders: ReadonlyMap<string, TreeFolder>;
+  readonly #oldLinks: ReadonlyMap<string, TreeLink>;
   /** The files that the switch renames, by their old paths. */
   #moving = new Map<string, Displaced>();
 
@@ -81,8 +82,7 @@ export class ChangePlan {
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
     const needed = withParents([...wanted.keys(), ...keptFolders, ...new Set(occupied.values().map(parentOf))]);
     const leaving = [...this.#moving.values(), ...this.#leaving(occupied, stays)];
-    // Without a manifest, nothing says that a folder or link is gone, unless it loses its files.
-    const emptied = withParents(next.manifest ? this.#oldFolders.keys() : []);
+    const emptied = withParents(this.#knowsWhatIsGone ? this.#oldFolders.keys() : []);
     for (const path of withParents(leaving.map((each) => parentOf(each.path)))) emptied.add(path);
     const goneFolders = parentsFirst(emptied.difference(needed))
       .filter((path) => isFolder(path) && (path !== old.savedAs || occupied.has(path)))
@@ -143,6 +143,15 @@ export class ChangePlan {
     return oldIndex !== undefined && old.hasMade(oldIndex);
   }
 
+  /**
+   * Without a manifest, nothing says that a folder or link of the old manifest is gone, unless it loses its files. But a
+   * torrent lists all its links.
+   */
+  get #knowsWhatIsGone(): boolean {
+    const { old, next } = this.#options;
+    return next.manifest !== undefined || old.info.linkTargets !== undefined;
+  }
+
   #moves(locations: Locations): Map<string, Displaced> {
     const { live, next, files } = this.#options;
     const moves = new Map<string, Displaced>();
@@ -192,7 +201,7 @@ export class ChangePlan {
       }
     }
     for (const path of withheld.earlier.keys()) consider(path);
-    if (next.manifest) for (const path of this.#oldLinks.keys()) consider(path);
+    if (this.#knowsWhatIsGone) for (const path of this.#oldLinks.keys()) consider(path);
     return leaving;
   }
 
@@ -219,30 +228,31 @@ export class ChangePlan {
 
   #withOtherAttributes(folders: StagedTree['folders']): string[] {
     const { old } = this.#options;
-    const isOther = ([path, { mode, mtimeUs }]: [string, ManifestFolder]) => {
+    const isOther = ([path, { mode, mtimeUs }]: [string, TreeFolder]) => {
       const before = old.record.isApplied ? this.#oldFolders.get(path) : undefined;
-      return before?.mode !== mode || before.mtimeUs !== mtimeUs;
+      return before?.mode !== mode || before?.mtimeUs !== mtimeUs;
     };
     return [...folders].filter(isOther).map(([path]) => path);
   }
 
-  #folder(path: string, after: ManifestFolder | undefined, isOwnFolder: boolean): Touched {
+  #folder(path: string, after: TreeFolder | undefined, isOwnFolder: boolean): Touched {
     const { live, old } = this.#options;
     const seen = live.seen(path);
     const before = this.#oldFolders.get(path);
     const allowed = (mode: number) => (mode & MODE_BITS & ~this.#umask) | OWNER_ENTERS;
     if (seen?.kind !== 'folder') return newFolder(path, after);
-    if (!after || !isOwnFolder) return { path, mode: seen.mode };
+    if (after?.mode === undefined || !isOwnFolder) return { path, mode: seen.mode };
     if (old.record.isApplied && before?.mode === after.mode) return { path, mode: seen.mode, mtimeUs: after.mtimeUs };
     // If the user has closed a folder, it stays closed.
-    const isAsApplied = before !== undefined && (seen.mode & MODE_BITS) === allowed(before.mode);
+    const isAsApplied = before?.mode !== undefined && (seen.mode & MODE_BITS) === allowed(before.mode);
     const mode = isAsApplied ? allowed(after.mode) : seen.mode & (after.mode | OWNER_ENTERS);
     return { path, mode: (seen.mode & ~MODE_BITS) | mode, mtimeUs: after.mtimeUs };
   }
 }
 
-function newFolder(path: string, source: ManifestFolder | undefined): Touched {
-  return { path, ...(source && { mode: (source.mode & MODE_BITS) | OWNER_ENTERS, mtimeUs: source.mtimeUs }) };
+function newFolder(path: string, source: TreeFolder | undefined): Touched {
+  if (source?.mode === undefined) return { path };
+  return { path, mode: (source.mode & MODE_BITS) | OWNER_ENTERS, mtimeUs: source.mtimeUs };
 }
 
 function parentsFirst(paths: Iterable<string>): string[] {

@@ -7,6 +7,7 @@ import { awayDisk, mountsOf } from '../../disk/mount-points.ts';
 import { copyRow, isKnown, type StateTable, statesOfRuns, stateTable } from '../../disk/state-table.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
+import { appliedHash } from '../applied-hash.ts';
 import { infoSavedAs, type PassedInfo, storedInfo } from '../content-info.ts';
 import type { FileLists, FileStamp, PeerDatabase } from '../database.ts';
 import { storedVersion } from '../earlier-version.ts';
@@ -166,10 +167,10 @@ export function installRecord(
     else database.removeContent(sha1);
     const saved = { name: savedAs, isShared: false, follows: record.isAtomic ? ('top' as const) : undefined };
     database.saveContent({ sha1, folder, metainfo, renamed }, saved, { replaces });
-    if (manifest && manifestHash) {
-      database.saveManifest(sha1, manifestHash, manifest, replaces);
-      database.saveApplied(sha1, { hash: manifestHash, isDone: true });
-    } else database.removeManifest(sha1);
+    if (manifest && manifestHash) database.saveManifest(sha1, manifestHash, manifest, replaces);
+    else database.removeManifest(sha1);
+    const applied = appliedHash(manifestHash, info);
+    if (applied) database.saveApplied(sha1, { hash: applied, isDone: true });
     if (replaces === from && from !== sha1) database.passEntries(from, sha1, runs, count);
     for (const each of there) if (each !== sha1) database.removeContent(each);
     database.saveMounts(sha1, mounts);

@@ -3,9 +3,8 @@ import { realpathSync, symlinkSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemReason } from '../../../runtime/files/file-problem.ts';
 import { atOnce } from '../../../runtime/steps.ts';
-import type { ManifestFolder } from '../../base/manifest/manifest.ts';
 import { judgeLinks, judgeNames } from '../../disk/tree/judge-entries.ts';
-import type { NotCopied } from '../../disk/tree/tree.ts';
+import type { NotCopied, TreeFolder } from '../../disk/tree/tree.ts';
 import { unchosenTargets } from '../../disk/tree/unchosen-targets.ts';
 import {
   linkMark,
@@ -22,8 +21,8 @@ import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
 
 export interface StagedTree {
-  /** The folders of the next version's manifest that this disk can have. */
-  readonly folders: ReadonlyMap<string, ManifestFolder>;
+  /** The folders of the next version's tree that this disk can have. */
+  readonly folders: ReadonlyMap<string, TreeFolder>;
   /** Its links, each with its staged name unless it is there already. */
   readonly links: ReadonlyMap<string, string | undefined>;
   readonly notCopied: NotCopied[];
@@ -33,7 +32,7 @@ export interface StagedTree {
   readonly isFolder: (path: string) => boolean;
 }
 
-/** Decides which folders and links of a manifest the live folder gets, by the rules of a first download, and stages the new links. */
+/** Decides which folders and links of a tree the live folder gets, by the rules of a first download, and stages the new links. */
 export function stageTree(
   old: LiveVersion,
   next: LocalVersion,
@@ -48,7 +47,7 @@ export function stageTree(
   const keptFolders = delta.keptFolders();
   const settled = keptFolders.difference(withParents([...paths, ...wanted.links.keys()].map(parentOf)));
   const isFolder = (path: string) => settled.has(path) || live.seen(path)?.kind === 'folder';
-  const [folders, links] = [new Map<string, ManifestFolder>(), new Map<string, string | undefined>()];
+  const [folders, links] = [new Map<string, TreeFolder>(), new Map<string, string | undefined>()];
   const notCopied: NotCopied[] = [];
   for (const [path, folder] of wanted.folders) {
     const reason = isFolder(path) ? undefined : judgeNames(folder.path, allowsHidden);
@@ -70,7 +69,7 @@ export function stageTree(
     if (reason) notCopied.push({ path: link.path.join('/'), what: 'link', reason });
     else links.set(path, name);
   }
-  const root = next.manifest && { top, tree: next.manifest, files: next.info.files, unwanted: next.unwanted };
+  const root = next.wholeTree && { top, tree: next.wholeTree, files: next.info.files, unwanted: next.unwanted };
   const withoutTargets = root ? atOnce(unchosenTargets(root, notCopied)) : [];
   return { folders, links, notCopied: notCopied.concat(withoutTargets), keptFolders, isFolder };
 }

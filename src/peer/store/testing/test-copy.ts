@@ -10,6 +10,7 @@ import { Storage } from '../storage.ts';
 import type { ContentToOpen, OpenContent } from '../storage-messages.ts';
 import { inProcessScope } from './in-process-machine.ts';
 import { partPath } from './part-path.ts';
+import { type TestLinks, withLinks } from './with-links.ts';
 
 export const PIECE = 64 * 1024;
 
@@ -29,8 +30,15 @@ export class TestCopy {
   questions = 0;
   #isOpen = false;
 
-  constructor(t: TestContext, entries: Readonly<Record<string, TestEntry>>, folder = temporaryFolder()) {
-    this.tree = testManifest(entries, { pieceLength: PIECE });
+  /** @param links those that the torrent lists itself */
+  constructor(
+    t: TestContext,
+    entries: Readonly<Record<string, TestEntry>>,
+    folder = temporaryFolder(),
+    links?: TestLinks,
+  ) {
+    const tree = testManifest(entries, { pieceLength: PIECE });
+    this.tree = links ? withLinks(tree, links) : tree;
     this.sha1 = formatInfoHash(this.tree.info.infoHash);
     this.folder = folder;
     this.storage.listen({ has: () => ++this.questions > 0, applied: (_, notCopied) => this.reports.push(notCopied) });

@@ -254,7 +254,7 @@ export class WritableContent {
   }
 
   *#finish(looksForChanges: boolean): Steps<FinishedContent> {
-    const { store, applied, requireDisks } = this.parts;
+    const { store, requireDisks } = this.parts;
     const { logger } = this.#writer.scope;
     requireDisks();
     store.flush();
@@ -264,6 +264,9 @@ export class WritableContent {
       return { changed, news: store.takeNews(), notCopied: undefined };
     }
     const userModified = store.userModified();
+    // New links would bring back a folder that the user has moved since an earlier release finished it.
+    const isLeftAlone = this.parts.applied?.hasIgnoredLinks && userModified?.files.some(({ isMissing }) => isMissing);
+    const applied = isLeftAlone ? undefined : this.parts.applied;
     // Missing chunks would make it apply the manifest again, and bring back the folders that the user has moved.
     if (applied && !(userModified && applied.isDone)) yield* applied.prepare();
     store.makeEmptyFiles(userModified);

@@ -2,7 +2,7 @@
 
 usage: make-torrents.py JSON
 
-JSON: {"paths": [PATH], "folder": FOLDER, "trackers": [URL], "pieceBytes": N, "format": FORMAT, "isPrivate": BOOL}
+JSON: {"paths": [PATH], "folder": FOLDER, "trackers": [URL], "pieceBytes": N, "format": FORMAT, "isPrivate": BOOL, "keepsLinks": BOOL}
 FORMAT: "v1", "padded" (version 1 with pad files), "hybrid" (versions 1 and 2), "v2".
 
 Writes each torrent file to FOLDER and names it after its content.
@@ -26,8 +26,9 @@ def main(text):
     given = json.loads(text)
     for path in given["paths"]:
         storage = libtorrent.file_storage()
-        libtorrent.add_files(storage, path)
-        torrent = libtorrent.create_torrent(storage, given["pieceBytes"], FORMATS[given["format"]])
+        links = libtorrent.create_torrent.symlinks if given.get("keepsLinks") else 0
+        libtorrent.add_files(storage, path, flags=links)
+        torrent = libtorrent.create_torrent(storage, given["pieceBytes"], FORMATS[given["format"]] | links)
         for tier, url in enumerate(given["trackers"]):
             torrent.add_tracker(url, tier)
         torrent.set_priv(given["isPrivate"])

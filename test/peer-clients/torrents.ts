@@ -25,6 +25,8 @@ export interface MakeOptions {
   /** `padded` is version 1 with pad files (BEP 47). `hybrid` is versions 1 and 2 in one torrent (BEP 52). */
   readonly format?: 'v1' | 'padded' | 'hybrid' | 'v2';
   readonly isPrivate?: boolean;
+  /** Lists symbolic links as such (BEP 47), instead of following them. */
+  readonly keepsLinks?: boolean;
 }
 
 /** Lets libtorrent create a torrent for each file or folder. @returns the paths of the torrent files */

@@ -75,3 +75,17 @@ test('a share that uses a tracker on loopback moves to the tracker of the networ
   assert.equal((await said(process, 'cluster-adopted')).tracker, `${address}:6969`);
   await place.trackerLists(address);
 });
+
+test('contents says when the tracker no longer answers, and still lists the neighbours', { skip }, async (t) => {
+  const place = await openMachines(t);
+  const tracker = await place.tracker('c', '--host', place.lan.host('c').address);
+  await place.share();
+  await place.trackerLists(place.lan.host('c').address);
+  assert.equal((await place.run('b', 'contents').ended()).stderr, '');
+  tracker.kill('SIGKILL');
+  await tracker.ended();
+  const { code, stdout, stderr } = await place.run('b', 'contents').ended();
+  assert.equal(code, 0);
+  assert.match(stdout, /big\.iso/);
+  assert.match(stderr, /no tracker answers \(the last one was at 10\.69\.0\.\d:6969\)/);
+});

@@ -49,6 +49,7 @@ export async function openMachines(t: TestContext, firewalls: Firewalls = {}) {
     async tracker(host: string, ...args: string[]) {
       const process = run(host, 'tracker', '--key-file', path('key'), '--data', path(`tracker-${host}`), ...args);
       await said(process, 'listening');
+      return process;
     },
     async trackerLists(address: string) {
       await waitFor('the tracker of the network to list it', async () => {

@@ -11,13 +11,14 @@ export class AnnouncedTestContent implements AnnouncedContent, AnnounceEvents {
   name: string | undefined;
   size: number | undefined;
   isPrivate = false;
+  sharedAt: number | undefined;
   current: Progress = { uploaded: 0, downloaded: 0, left: 1000 };
   readonly answers: { readonly peers: readonly PeerEndpoint[]; readonly source: PeerSource }[] = [];
   readonly failures: TrackerError[] = [];
 
   constructor(
     port: number,
-    more: Partial<Pick<AnnouncedTestContent, 'infoHash' | 'name' | 'size' | 'isPrivate' | 'current'>> = {},
+    more: Partial<Pick<AnnouncedTestContent, 'infoHash' | 'name' | 'size' | 'isPrivate' | 'sharedAt' | 'current'>> = {},
   ) {
     this.port = port;
     Object.assign(this, more);

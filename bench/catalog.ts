@@ -35,6 +35,7 @@ const GROUPS: Readonly<Record<string, Summaries>> = {
     crowd: 'a file or folder to many machines, wired or on Wi-Fi',
     swarm: 'one file to 30 machines on slow links, against other clients',
     send: 'the time from typing `share --to all` until data arrives',
+    torrents: 'failing trackers, and 1,000 torrents, against libtorrent',
     url: '16 machines get the same URL, against curl',
   },
   Folders: {

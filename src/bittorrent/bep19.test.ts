@@ -3,15 +3,22 @@ import { test } from 'node:test';
 import { type BencodeInput, decode, encode } from './bencode.ts';
 import { MAX_WEB_SEEDS, readWebSeeds, webPaths, webSeedUrl } from './bep19.ts';
 
-const read = (list: BencodeInput) => readWebSeeds(decode(encode(list)));
+const read = (list: BencodeInput) => readWebSeeds(decode(encode(list))).webSeeds;
 
 test('reads one URL or a list, and skips what is no web address', () => {
   assert.deepEqual(read('http://a.example/a b'), ['http://a.example/a%20b']);
   assert.deepEqual(read(''), []);
-  assert.deepEqual(readWebSeeds(undefined), []);
+  assert.deepEqual(readWebSeeds(undefined).webSeeds, []);
   const odd = ['/1/items/', 'ftp://a.example/', 'file:///etc/', 7, [], `http://a.example/${'x'.repeat(3_000)}`];
   assert.deepEqual(read([...odd, 'HTTPS://a.example', 'https://a.example/']), ['https://a.example/']);
-  assert.equal(read(Array.from({ length: 1_000 }, (_, i) => `http://a.example/${i}`)).length, MAX_WEB_SEEDS);
+});
+
+test('counts the web seeds beyond the limit', () => {
+  const urls = Array.from({ length: MAX_WEB_SEEDS + 7 }, (_, i) => `http://a.example/${i}`);
+  assert.deepEqual(readWebSeeds(decode(encode([...urls, urls[0], 'ftp://a.example/']))), {
+    webSeeds: urls.slice(0, MAX_WEB_SEEDS),
+    omittedWebSeeds: 7,
+  });
 });
 
 test('escapes the bytes of names, and never leaves the folder of the seed', () => {

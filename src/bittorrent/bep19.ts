@@ -3,19 +3,36 @@
 import { BencodeDictionary, type BencodeValue, decodeDictionary } from './bencode.ts';
 import { percentEncode } from './percent-encoding.ts';
 
-export const MAX_WEB_SEEDS = 200;
+/** Distributions list about 400 mirrors. */
+export const MAX_WEB_SEEDS = 5_000;
 export const MAX_WEB_SEED_URL_BYTES = 2048;
 
-/** Returns the distinct HTTP and HTTPS URLs of a `url-list`, which may be a single string. Skips other entries, such as FTP. */
-export function readWebSeeds(list: BencodeValue | undefined): string[] {
+export interface WebSeedList {
+  /** Distinct HTTP and HTTPS URLs, at most MAX_WEB_SEEDS. */
+  readonly webSeeds: readonly string[];
+  /** The number of further URLs that the limit has left out. */
+  readonly omittedWebSeeds: number;
+}
+
+/** Reads a `url-list`, which may be a single string. Skips entries that are no web addresses, such as FTP. */
+export function readWebSeeds(list: BencodeValue | undefined): WebSeedList {
   const urls = new Set<string>();
+  let omittedWebSeeds = 0;
   for (const entry of Array.isArray(list) ? list : [list]) {
     if (!(entry instanceof Uint8Array) || entry.length > MAX_WEB_SEED_URL_BYTES) continue;
-    const url = URL.parse(new TextDecoder().decode(entry));
-    if (url?.protocol === 'http:' || url?.protocol === 'https:') urls.add(url.href);
-    if (urls.size === MAX_WEB_SEEDS) break;
+    const url = webUrl(new TextDecoder().decode(entry));
+    if (url === undefined || urls.has(url)) continue;
+    if (urls.size < MAX_WEB_SEEDS) urls.add(url);
+    else omittedWebSeeds++;
   }
-  return [...urls];
+  return { webSeeds: [...urls], omittedWebSeeds };
+}
+
+/** Returns an HTTP or HTTPS URL in its normal form; undefined for any other text, and for a URL that is too long. */
+export function webUrl(text: string): string | undefined {
+  const url = URL.parse(text);
+  const isWeb = url?.protocol === 'http:' || url?.protocol === 'https:';
+  return isWeb && url.href.length <= MAX_WEB_SEED_URL_BYTES ? url.href : undefined;
 }
 
 /**

@@ -15,7 +15,7 @@ import {
   decodePrefix,
   type ListItems,
 } from './bencode.ts';
-import { readWebSeeds } from './bep19.ts';
+import { readWebSeeds, type WebSeedList } from './bep19.ts';
 import { type LinkTargets, MAX_LINKS, readLinkTarget } from './bep47.ts';
 import { type ContentLayout, layOut } from './content-layout.ts';
 import type { FileTable } from './files/file-table.ts';
@@ -86,12 +86,10 @@ export const SENT_KEY = 'swarmkeeper sent';
 export const SENT_SECRET_BYTES = 32;
 const MAX_SENDER_CHARACTERS = 200;
 
-export interface Metainfo {
+export interface Metainfo extends WebSeedList {
   readonly info: TorrentInfo;
   /** URLs by tier (BEP 12). A lone `announce` is one tier with one URL. */
   readonly trackers: readonly (readonly string[])[];
-  /** URLs of web servers that have the files (BEP 19). */
-  readonly webSeeds: readonly string[];
   readonly comment: string | undefined;
   readonly createdBy: string | undefined;
   /** Seconds since 1970. */
@@ -127,7 +125,7 @@ export function parseMetainfo(
   return {
     info: readInfo(info, files, infoBytes, sha1, paths),
     trackers: readTrackers(root),
-    webSeeds: readWebSeeds(root.get('url-list')),
+    ...readWebSeeds(root.get('url-list')),
     comment: optionalText(root, 'comment'),
     createdBy: optionalText(root, 'created by'),
     creationDate: typeof date === 'number' && date >= 0 ? date : undefined,

@@ -1,6 +1,9 @@
 import { HttpError, type HttpErrorCode } from '../../../net/http/http-error.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 
+/** A request fails after this much silence. */
+export const SILENCE_MS = 30_000;
+
 export type WebErrorCode =
   /** The rules for addresses from strangers forbid the URL (`../../base/named-by-strangers.ts`). */
   | 'NOT_ALLOWED'
@@ -49,6 +52,15 @@ export function asWebError(cause: unknown): unknown {
   const { code, message, redirectHost } = cause;
   if (redirectHost === undefined) return new WebError(CODES[code], `it ${message}`, { cause });
   return new WebError('FAILED', `it redirects to ${redirectHost}, which ${message}`, { cause });
+}
+
+/** Treats any error of a request as a failure of its server. */
+export function asFailure(cause: unknown): WebError {
+  return cause instanceof WebError ? cause : new WebError('FAILED', String(cause), { cause });
+}
+
+export function silenceError(code: WebErrorCode): WebError {
+  return new WebError(code, `it sent nothing for ${SILENCE_MS / 1_000} seconds`);
 }
 
 /** Returns the error for a reply that does not carry the file. */

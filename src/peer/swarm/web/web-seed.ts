@@ -3,13 +3,13 @@ import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { PieceRun } from '../picking/piece-run.ts';
-import { shownUrl, type WebError } from './web-error.ts';
+import { shownUrl, type WebError, type WebErrorCode } from './web-error.ts';
 
 /** A web seed rests this long after a failure, and twice as long after each further one. */
 export const FIRST_REST_MS = 1_000;
 export const LONGEST_REST_MS = 5 * 60_000;
 /** A server can make us wait this long at most. */
-const LONGEST_RETRY_AFTER_MS = 60 * 60_000;
+export const LONGEST_RETRY_AFTER_MS = 60 * 60_000;
 /** Files that a server lacks are tried again after this time, which doubles each time. */
 export const FIRST_FORGET_MS = 60_000;
 export const LONGEST_FORGET_MS = 6 * 60 * 60_000;
@@ -42,10 +42,13 @@ export class WebSeed {
   restsUntilMs = 0;
   /** The latest problem. One with the whole server ends when a block arrives. */
   problem: WebSeedProblem | undefined;
+  /** The kind of `problem`. */
+  failure: WebErrorCode | undefined;
   readonly #info: TorrentInfo;
   readonly #tell: (problem: WebSeedProblem) => void;
-  readonly #lacking = new Set<number>();
+  /** The pieces of these files are not listed one by one: hundreds of mirrors may lack the same large file. */
   readonly #lackingFiles = new Set<number>();
+  readonly #lackingPieces = new Set<number>();
   /** By file: failed requests in a row, and wrong pieces. */
   readonly #failures = new Map<number, number>();
   readonly #wrongPieces = new Map<number, number>();
@@ -63,7 +66,8 @@ export class WebSeed {
   /** Returns the pieces that it may have. */
   pieces(): Bitfield {
     const pieces = Bitfield.full(this.#info.pieceCount);
-    for (const piece of this.#lacking) pieces.remove(piece);
+    for (const file of this.#lackingFiles) for (const piece of piecesOf(this.#info, file)) pieces.remove(piece);
+    for (const piece of this.#lackingPieces) pieces.remove(piece);
     return pieces;
   }
 
@@ -72,11 +76,12 @@ export class WebSeed {
     this.#rests.reset();
     this.#missingInRow = 0;
     this.#failures.delete(file);
-    if (this.problem?.files.length === 0) this.problem = undefined;
+    if (this.problem?.files.length === 0) this.#clearProblem();
   }
 
   /** Records a failed request. The seed may have to rest. @returns the pieces that it turned out not to have */
   failed(nowMs: number, file: number, { code, message, retryAfterMs }: WebError): number[] {
+    this.failure = code;
     if (code === 'NOT_ALLOWED') {
       this.restsUntilMs = Number.POSITIVE_INFINITY;
       this.#report(`is not used: ${message}`);
@@ -98,6 +103,7 @@ export class WebSeed {
 
   /** Records that it sent a piece with the wrong hash. @returns the pieces that it turned out not to have */
   wrong(nowMs: number, piece: number): number[] {
+    this.failure = 'NO_FILE';
     const { files, pieceLength } = this.#info;
     const start = piece * pieceLength;
     const spans = fileSpans(files, start, start + pieceBytes(this.#info, piece));
@@ -109,7 +115,7 @@ export class WebSeed {
       suspects,
     );
     const isHopeless = suspects.length === 1 && count(this.#wrongPieces, suspects[0]) >= MAX_FILE_FAILURES;
-    return isHopeless ? this.#lackFile(nowMs, suspects[0]) : this.#lack(nowMs, [piece]);
+    return isHopeless ? this.#lackFile(nowMs, suspects[0]) : this.#lackPiece(nowMs, piece);
   }
 
   /**
@@ -128,25 +134,31 @@ export class WebSeed {
     this.#forgetting.reset();
     this.#forget();
     this.restsUntilMs = 0;
-    this.problem = undefined;
+    this.#clearProblem();
     this.#rests.reset();
     this.#missingInRow = 0;
   }
 
+  #clearProblem(): void {
+    this.problem = undefined;
+    this.failure = undefined;
+  }
+
   #forget(): void {
     this.#forgetAtMs = Number.POSITIVE_INFINITY;
-    for (const each of [this.#lacking, this.#lackingFiles, this.#failures, this.#wrongPieces]) each.clear();
+    for (const each of [this.#lackingPieces, this.#lackingFiles, this.#failures, this.#wrongPieces]) each.clear();
   }
 
   #lackFile(nowMs: number, file: number): number[] {
     this.#lackingFiles.add(file);
-    return this.#lack(nowMs, piecesOf(this.#info, file));
+    this.#forgetAtMs = nowMs + this.#forgetting.delayMs;
+    return piecesOf(this.#info, file);
   }
 
-  #lack(nowMs: number, pieces: number[]): number[] {
-    for (const piece of pieces) this.#lacking.add(piece);
+  #lackPiece(nowMs: number, piece: number): number[] {
+    this.#lackingPieces.add(piece);
     this.#forgetAtMs = nowMs + this.#forgetting.delayMs;
-    return pieces;
+    return [piece];
   }
 
   #rest(nowMs: number, retryAfterMs = 0): void {

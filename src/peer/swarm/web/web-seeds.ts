@@ -1,21 +1,24 @@
 import { webPaths, webSeedUrl } from '../../../bittorrent/bep19.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
+import type { Timer } from '../../../runtime/clock.ts';
 import type { PieceSet } from '../../base/bitfield.ts';
 import type { BlockSource } from '../block-source.ts';
 import type { Judge } from '../judge.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { Random } from '../picking/availability.ts';
 import type { JudgedPeer } from '../picking/trust.ts';
+import { MAX_PROBES, MirrorSearch } from './mirror-search.ts';
 import { Sparing } from './sparing.ts';
 import { shownUrl } from './web-error.ts';
+import { failureSummary, WebProblems } from './web-problems.ts';
 import { WebSeed, type WebSeedProblem } from './web-seed.ts';
 import { WebSession, type WebSessionOwner } from './web-session.ts';
 
 /** Web seeds that one download uses at the same time, and that all downloads of the process use. */
 export const MAX_IN_USE = 3;
 const MAX_IN_PROCESS = boundByDescriptors(32, 1 / 40);
-/** Different problems that the user is told of in one run of a download. */
-export const MAX_PROBLEMS_TOLD = 20;
+/** Web seeds that a status lists. It is sent every second. */
+export const MAX_LISTED = 20;
 
 /** All peers of a process share its descriptors. */
 let inProcess = 0;
@@ -42,6 +45,7 @@ export interface WebSeedStatus {
   readonly problem: string | null;
 }
 
+/** A web seed that may get a session. */
 interface Entry {
   readonly seed: WebSeed;
   readonly number: PeerNumber;
@@ -58,12 +62,14 @@ interface Entry {
 export class WebSeeds {
   readonly #owner: WebSessionOwner;
   readonly #options: WebSeedsOptions;
-  /** By URL. */
+  /** All that were tried, by URL. */
+  readonly #seeds = new Map<string, WebSeed>();
+  /** By URL: all of a short list, and those of a long one that `#search` has found. */
   readonly #entries = new Map<string, Entry>();
-  /** By message. */
-  readonly #reported = new Map<string, WebSeedProblem>();
-  /** The URL to try first. With many mirrors, not everybody should use the same ones. */
-  readonly #first: number;
+  /** Defined if there are more web seeds than slots. */
+  readonly #search: MirrorSearch | undefined;
+  readonly #problems: WebProblems;
+  #plannedReview: Timer | undefined;
   /** The path of each file at a web seed, while the download runs. */
   #paths: readonly string[] | undefined;
   /** Defined while the download runs. */
@@ -74,24 +80,36 @@ export class WebSeeds {
   constructor(owner: WebSessionOwner, options: WebSeedsOptions) {
     this.#owner = owner;
     this.#options = options;
-    const { urls, random } = options;
-    this.#first = urls.length > MAX_IN_USE ? Math.floor(random() * urls.length) : 0;
+    this.#problems = new WebProblems(options.tell);
+    this.#search = options.urls.length > MAX_IN_USE ? this.#newSearch() : undefined;
   }
 
   /** The number of web seeds that may be used, now or later. */
   get allowed(): number {
-    return this.#options.urls.length - this.statuses().filter(({ state }) => state === 'refused').length;
+    const refused = [...this.#seeds.values()].filter(({ failure }) => failure === 'NOT_ALLOWED');
+    return this.#options.urls.length - refused.length;
   }
 
   /** What `tell` has received since the download was started or resumed. */
   get problems(): WebSeedProblem[] {
-    return [...this.#reported.values()];
+    return this.#problems.told;
   }
 
-  /** Returns the web seeds that were tried. */
+  /** How many have failed, and why; undefined unless several have. */
+  get summary(): string | undefined {
+    return failureSummary(this.#seeds.values(), this.#options.urls.length);
+  }
+
+  /** The number of web seeds that were tried, and that `statuses` leaves out. */
+  get unlisted(): number {
+    return Math.max(0, this.#seeds.size - MAX_LISTED);
+  }
+
+  /** Returns the web seeds that were tried. Of a long list, it returns the most useful ones. */
   statuses(): WebSeedStatus[] {
     const now = this.#owner.download.now();
-    return [...this.#entries.values()].map(({ seed, session }) => {
+    return this.#listed().map((seed) => {
+      const session = this.#entries.get(seed.url)?.session;
       const restMs = seed.restsUntilMs - now;
       const unused = restMs === Number.POSITIVE_INFINITY ? 'refused' : restMs > 0 ? 'resting' : 'idle';
       return {
@@ -112,8 +130,10 @@ export class WebSeeds {
       entry.isExhausted = false;
       entry.session?.pieces.set(entry.seed.pieces());
     }
+    this.#search?.tick(nowMs);
     this.#sparing?.update(nowMs);
-    this.#review(nowMs);
+    // Only the tick repeats probes, which limits their rate. While a web seed is in use, there is no hurry.
+    this.#review(nowMs, this.#inUse === 0 ? MAX_PROBES : 1);
   }
 
   /** Call this for each wanted block from any source. In a fast network, the next tick would come many megabytes late. */
@@ -139,18 +159,52 @@ export class WebSeeds {
 
   /** Forgets all failures, because the user may have repaired their cause. */
   retryAll(): void {
-    for (const entry of this.#entries.values()) entry.seed.reset();
-    this.#reported.clear();
+    for (const seed of this.#seeds.values()) seed.reset();
+    this.#search?.retryAll();
+    this.#problems.clear();
   }
 
   disconnectAll(): void {
     for (const { session } of this.#entries.values()) session?.close('the content is not downloading');
+    this.#search?.stop();
     this.#paths = undefined;
     this.#sparing = undefined;
   }
 
-  /** Closes the sessions that have nothing for us, and fills their slots. */
-  #review(nowMs: number): void {
+  #newSearch(): MirrorSearch {
+    const { urls, random } = this.#options;
+    // Not everybody should use the same mirrors.
+    const first = Math.floor(random() * urls.length);
+    return new MirrorSearch(this.#owner.download, {
+      urls: [...urls.slice(first), ...urls.slice(0, first)],
+      seedOf: (url) => this.#seedOf(url),
+      urlOf: (seed, file) => this.#urlOf(seed, file),
+      found: (seed) => this.#enter(seed),
+      ended: () => this.#reviewSoon(),
+    });
+  }
+
+  #listed(): WebSeed[] {
+    if (!this.#search) return [...this.#seeds.values()];
+    const found = [...this.#entries.values()].sort(byUse).map(({ seed }) => seed);
+    const others = this.#seeds.values().filter(({ url }) => !this.#entries.has(url));
+    return [...found, ...others.take(MAX_LISTED)].slice(0, MAX_LISTED);
+  }
+
+  /** At one step per tick, a long list would take minutes. */
+  #reviewSoon(): void {
+    const { download } = this.#owner;
+    this.#plannedReview ??= download.scope.soon(() => {
+      this.#plannedReview = undefined;
+      this.#review(download.now());
+    });
+  }
+
+  /**
+   * Closes the sessions that have nothing for us, and fills their slots.
+   * @param retries how many failed mirrors may be probed again
+   */
+  #review(nowMs: number, retries = 0): void {
     const { state, scope } = this.#owner.download;
     if (state !== 'downloading' || scope.isClosed || !this.#owner.acceptsPeers) {
       this.disconnectAll();
@@ -163,13 +217,20 @@ export class WebSeeds {
       this.#leaveToNeighbours();
       return;
     }
-    const { urls } = this.#options;
-    for (let i = 0; i < urls.length && this.#inUse < MAX_IN_USE && inProcess < MAX_IN_PROCESS; i++) {
-      const entry = this.#entryOf(urls[(this.#first + i) % urls.length]);
-      if (entry.session || entry.isExhausted || nowMs < entry.seed.restsUntilMs) continue;
+    if (!this.#search) for (const url of this.#options.urls) this.#enter(this.#seedOf(url));
+    for (const entry of this.#entries.values()) {
+      if (!this.#hasSlot || entry.session || entry.isExhausted || nowMs < entry.seed.restsUntilMs) continue;
       this.#open(entry);
       this.#update(entry, covered);
     }
+    if (this.#search?.hasTriedAll) this.#problems.sumUp(() => this.summary);
+    if (!this.#hasSlot) return;
+    this.#search?.probeUntried(nowMs);
+    this.#search?.probeFailed(nowMs, retries);
+  }
+
+  get #hasSlot(): boolean {
+    return this.#inUse < MAX_IN_USE && inProcess < MAX_IN_PROCESS;
   }
 
   #startSparing(nowMs: number): Sparing {
@@ -222,15 +283,12 @@ export class WebSeeds {
   }
 
   #open(entry: Entry): void {
-    const { info } = this.#owner.download;
     this.#inUse++;
     inProcess++;
     entry.session = new WebSession(this.#owner, {
       ...entry,
-      urlOf: (file) => {
-        this.#paths ??= webPaths(info.infoBytes);
-        return webSeedUrl(entry.seed.url, this.#paths[file], info.isFolder);
-      },
+      urlOf: (file) => this.#urlOf(entry.seed, file),
+      failed: () => this.#reviewSoon(),
       closed: () => {
         entry.session = undefined;
         this.#inUse--;
@@ -239,26 +297,39 @@ export class WebSeeds {
     });
   }
 
-  #entryOf(url: string): Entry {
-    const known = this.#entries.get(url);
-    if (known) return known;
-    const { download } = this.#owner;
-    const seed = new WebSeed(url, download.info, (problem) => this.#tell(problem));
-    const number = this.#options.newNumber();
-    const judged = this.#options.judge.enterWatched(number, (piece) => {
-      const lacking = seed.wrong(download.now(), piece);
-      entry.session?.lose(lacking);
-    });
-    const entry: Entry = { seed, number, judged, session: undefined, isExhausted: false };
-    this.#entries.set(url, entry);
-    return entry;
+  #urlOf(seed: WebSeed, file: number): URL {
+    const { info } = this.#owner.download;
+    this.#paths ??= webPaths(info.infoBytes);
+    return webSeedUrl(seed.url, this.#paths[file], info.isFolder);
   }
 
-  #tell(problem: WebSeedProblem): void {
-    if (this.#reported.has(problem.message) || this.#reported.size > MAX_PROBLEMS_TOLD) return;
-    const more = '. There are more problems with web seeds, which are not listed';
-    const told = this.#reported.size < MAX_PROBLEMS_TOLD ? problem : { ...problem, message: problem.message + more };
-    this.#reported.set(problem.message, told);
-    this.#options.tell(told);
+  #seedOf(url: string): WebSeed {
+    const known = this.#seeds.get(url);
+    if (known) return known;
+    const seed = new WebSeed(url, this.#owner.download.info, (problem) => {
+      if (this.#entries.has(url)) this.#problems.sessionFailed(problem);
+      else this.#problems.probeFailed(problem);
+    });
+    this.#seeds.set(url, seed);
+    return seed;
   }
+
+  /** Allows sessions with a web seed. */
+  #enter(seed: WebSeed): void {
+    if (this.#entries.has(seed.url)) return;
+    const number = this.#options.newNumber();
+    const judged = this.#options.judge.enterWatched(number, (piece) => {
+      const lacking = seed.wrong(this.#owner.download.now(), piece);
+      entry.session?.lose(lacking);
+      this.#reviewSoon();
+    });
+    const entry: Entry = { seed, number, judged, session: undefined, isExhausted: false };
+    this.#entries.set(seed.url, entry);
+  }
+}
+
+/** Those in use come first, then those that have sent the most. */
+function byUse(a: Entry, b: Entry): number {
+  const sessions = Number(b.session !== undefined) - Number(a.session !== undefined);
+  return sessions || b.seed.receivedBytes - a.seed.receivedBytes;
 }

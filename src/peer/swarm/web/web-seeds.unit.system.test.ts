@@ -8,8 +8,7 @@ import { InProcessMachine } from '../../store/testing/in-process-machine.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import { scene, until } from '../../swarm/testing/test-download.ts';
 import { problemsIn, sendRange, serve, withWebSeeds } from './testing/test-web-seed.ts';
-import { MAX_IN_USE } from './web-seeds.ts';
-import { SILENCE_MS } from './web-session.ts';
+import { SILENCE_MS } from './web-error.ts';
 
 const content = testContent([{ path: [], length: 3_000_000 }], { pieceLength: 65_536 });
 
@@ -80,15 +79,6 @@ describe('A download from web seeds', { concurrency: 4 }, () => {
       [['content']],
     );
     assert.ok(events.every(({ type }) => type !== 'fault'));
-  });
-
-  it('finds the one good mirror among many', async (t) => {
-    const { url } = await serve(t, (request, response) => {
-      if (request.url?.startsWith('/good/')) sendRange(content, request, response);
-      else response.writeHead(404).end();
-    });
-    const mirrors = [...Array.from({ length: MAX_IN_USE + 1 }, (_, i) => `${url}${i}/`), `${url}good/`];
-    await (await scene(t, withWebSeeds(content, ...mirrors))).finished();
   });
 
   it('sends no query to a server on this machine', async (t) => {

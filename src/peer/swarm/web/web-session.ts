@@ -13,7 +13,7 @@ import type { ReceiveBrake } from '../rate-queue.ts';
 import { type ArrivalOwner, BlockArrival } from '../session/block-arrival.ts';
 import { BlockRequests } from '../session/block-requests.ts';
 import { WebClient } from './web-client.ts';
-import { shownUrl, WebError } from './web-error.ts';
+import { asFailure, SILENCE_MS, shownUrl, silenceError, type WebError } from './web-error.ts';
 import { type ReaderOwner, WebReader } from './web-reader.ts';
 import type { WebSeed } from './web-seed.ts';
 
@@ -28,8 +28,6 @@ export const LEAST_PIPELINE_BYTES = 1024 * 1024;
 const MAX_PIPELINE_BYTES = 8 * 1024 * 1024;
 /** Each file takes a request, so a row of blocks with more files than this is divided among the connections. */
 const MAX_FILES_IN_ROW = 8;
-/** A request fails after this much silence. */
-export const SILENCE_MS = 30_000;
 /**
  * Once a server without ranges has wasted a whole copy, it steps aside for this long whenever other sources are
  * sending.
@@ -58,6 +56,8 @@ export interface WebSessionOptions {
   readonly judged: JudgedPeer;
   readonly urlOf: (file: number) => URL;
   readonly closed: () => void;
+  /** A request has failed, so the seed may have nothing more to offer. */
+  readonly failed: () => void;
 }
 
 /** One connection and the row of blocks that it fetches. */
@@ -90,6 +90,7 @@ export class WebSession implements BlockSource, ReaderOwner {
   readonly #download: DownloadStatus;
   readonly #seed: WebSeed;
   readonly #closed: () => void;
+  readonly #failed: () => void;
   /**
    * Requested blocks that no connection has taken yet, by their offset in the torrent, in the order of their requests.
    */
@@ -101,12 +102,13 @@ export class WebSession implements BlockSource, ReaderOwner {
   /** Set while the download rate is exceeded. */
   #braked: PromiseWithResolvers<void> | undefined;
 
-  constructor(owner: WebSessionOwner, { seed, number, judged, urlOf, closed }: WebSessionOptions) {
+  constructor(owner: WebSessionOwner, { seed, number, judged, urlOf, closed, failed }: WebSessionOptions) {
     const { download } = owner;
     this.#owner = owner;
     this.#download = download;
     this.#seed = seed;
     this.#closed = closed;
+    this.#failed = failed;
     this.number = number;
     this.judged = judged;
     this.urlOf = urlOf;
@@ -164,8 +166,7 @@ export class WebSession implements BlockSource, ReaderOwner {
     for (const fetch of this.#fetches) {
       if (this.#braked) fetch.heardMs = nowMs;
       if (nowMs - fetch.heardMs < SILENCE_MS || this.isClosed) continue;
-      const message = `it sent nothing for ${SILENCE_MS / 1_000} seconds`;
-      this.#fail(fetch, new WebError(this.#hasAnswered ? 'FAILED' : 'UNREACHABLE', message));
+      this.#fail(fetch, silenceError(this.#hasAnswered ? 'FAILED' : 'UNREACHABLE'));
     }
   }
 
@@ -287,7 +288,7 @@ export class WebSession implements BlockSource, ReaderOwner {
     try {
       await this.#read(fetch);
     } catch (error) {
-      this.#fail(fetch, error instanceof WebError ? error : new WebError('FAILED', String(error), { cause: error }));
+      this.#fail(fetch, asFailure(error));
     }
     if (this.isClosed || !this.#fetches.delete(fetch)) return;
     this.#idleReaders.push(fetch.reader);
@@ -344,6 +345,7 @@ export class WebSession implements BlockSource, ReaderOwner {
     if (now < this.#seed.restsUntilMs) this.close(error.message);
     this.#owner.planner.fillAll();
     this.#startFetches();
+    this.#failed();
   }
 
   #offsetOf({ piece, begin }: Block): number {

@@ -31,6 +31,16 @@ export async function serve(t: TestContext, answer: RequestListener) {
   return { server, asked, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/` };
 }
 
+/** Returns the URL of a port on loopback that refuses connections. */
+export async function refusingUrl(t: TestContext): Promise<string> {
+  const { server, url } = await serve(t, () => {});
+  await once(server.close(), 'close');
+  return url;
+}
+
+/** No DNS label is this long, so the look-up fails without asking a name server. */
+export const UNKNOWN_HOST_URL = `http://${'a'.repeat(64)}.invalid/`;
+
 /** Sends the requested range of the file whose path ends the URL. @param maxBytes sends at most this many */
 export function sendRange(
   content: TestContent,

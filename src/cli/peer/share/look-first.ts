@@ -3,6 +3,7 @@ import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { warnOfExclusions } from './exclusion-warnings.ts';
 import { PathScans, type SourceOptions } from './path-scans.ts';
+import { hintAtSeeding } from './torrent-hint.ts';
 
 /**
  * What `share` and `send` do before they have a peer: they warn of exclusions, and with --dry-run print the preview.
@@ -19,6 +20,7 @@ export async function lookFirst(
   const scope = Scope.root();
   try {
     const isSent = command.name() === 'send';
+    if (!isSent) hintAtSeeding(paths);
     const scans = new PathScans(options, isSent, key, scope);
     await warnOfExclusions(paths, scans);
     if (!options.dryRun) return;

@@ -46,6 +46,15 @@ describe('A magnet link', () => {
     for (const link of same) assert.equal(formatInfoHash(parseMagnet(link).infoHash), HASH, link);
   });
 
+  it('can name web seeds and torrent files, by HTTP and HTTPS only', () => {
+    const magnet = parseMagnet(
+      `${LINK}&ws=http%3A%2F%2Fa%2Fb%2520c%2F&ws.1=HTTPS://d&ws=https://d/&ws=ftp://e/&xs=http://f/g.torrent&xs=file:///h&xs=urn:btpk:00`,
+    );
+    assert.deepEqual(magnet.webSeeds, ['http://a/b%20c/', 'https://d/']);
+    assert.deepEqual(magnet.torrentUrls, ['http://f/g.torrent']);
+    assert.deepEqual(parseMagnet(formatMagnet(magnet)), magnet);
+  });
+
   it('can contain name, size, trackers, peers and a selection of files', () => {
     const magnet = parseMagnet(
       `${LINK}&dn=Big+Buck%20Bunny%E2%80%A6&xl=1024&tr=udp%3A%2F%2Fa%3A1%2Fannounce&tr.2=http://b/&tr=udp://a:1/announce` +
@@ -56,6 +65,7 @@ describe('A magnet link', () => {
       name: 'Big Buck Bunny…',
       size: 1024,
       trackers: ['udp://a:1/announce', 'http://b/'],
+      webSeeds: ['http://c/'],
       peers: [
         { host: '127.0.0.1', port: 6881 },
         { host: '::1', port: 6882 },

@@ -1,15 +1,18 @@
 import { authority } from '../net/address.ts';
 import { CodedError } from '../runtime/coded-error.ts';
 // Magnet links (BEP 9): an info-hash and hints for finding its peers. `xt=urn:btih:` has the hash in hexadecimal or
-// base32, `dn` a name, `tr` trackers, `x.pe` peers, `so` the selected files (BEP 53), `xl` the size. Unknown and
-// invalid fields are ignored, since the hash alone is enough to start.
+// base32, `dn` a name, `tr` trackers, `x.pe` peers, `so` the selected files (BEP 53), `xl` the size, `ws` web seeds
+// (BEP 19), `xs` URLs of the torrent file. Unknown and invalid fields are ignored, since the hash alone is enough to start.
 
+import { webUrl } from './bep19.ts';
 import { formatInfoHash, INFO_HASH_BYTES, INFO_HASH_DIGITS, parseInfoHash, VERSIONS_SUPPORTED } from './info-hash.ts';
 
 export const MAX_MAGNET_CHARACTERS = 64 * 1024;
 export const MAX_MAGNET_TRACKERS = 100;
 export const MAX_MAGNET_PEERS = 200;
 export const MAX_MAGNET_RANGES = 10_000;
+/** A peer asks this many of `torrentUrls`. */
+export const MAX_TORRENT_URLS = 10;
 export const MAX_NAME_CHARACTERS = 255;
 
 /** The address of a peer. `host` is an IP address without brackets, or a name. */
@@ -21,7 +24,15 @@ export interface PeerEndpoint {
 /** Indexes of the first and the last file, counted from 0. */
 export type FileRange = readonly [first: number, last: number];
 
-export interface Magnet {
+/** The HTTP and HTTPS URLs of a link. Only the link's length limits them, so that their user can report what it omits. */
+export interface LinkUrls {
+  /** `ws` */
+  readonly webSeeds?: readonly string[] | undefined;
+  /** `xs` */
+  readonly torrentUrls?: readonly string[] | undefined;
+}
+
+export interface Magnet extends LinkUrls {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly name?: string;
@@ -60,6 +71,8 @@ export function parseMagnet(uri: string): Magnet {
   const name = fields.get('dn')?.[0]?.replaceAll(CONTROL_CHARACTERS, '').slice(0, MAX_NAME_CHARACTERS);
   const size = Number(DECIMAL.exec(fields.get('xl')?.[0] ?? '')?.[0] ?? Number.NaN);
   const ranges = fields.get('so')?.flatMap(readRanges);
+  const webSeeds = readWebUrls(fields.get('ws'));
+  const torrentUrls = readWebUrls(fields.get('xs'));
   return {
     infoHash,
     ...(name ? { name } : {}),
@@ -67,6 +80,8 @@ export function parseMagnet(uri: string): Magnet {
     trackers: [...new Set(fields.get('tr')?.filter((url) => TRACKER_URL.test(url)))].slice(0, MAX_MAGNET_TRACKERS),
     peers: (fields.get('x.pe') ?? []).flatMap((text) => parseEndpoint(text) ?? []).slice(0, MAX_MAGNET_PEERS),
     ...(ranges?.length ? { selectOnly: ranges.slice(0, MAX_MAGNET_RANGES) } : {}),
+    ...(webSeeds.length > 0 ? { webSeeds } : {}),
+    ...(torrentUrls.length > 0 ? { torrentUrls } : {}),
   };
 }
 
@@ -77,6 +92,8 @@ export function formatMagnet(magnet: Magnet): string {
   if (magnet.size !== undefined) fields.push(`xl=${magnet.size}`);
   for (const tracker of magnet.trackers) fields.push(`tr=${encodeURIComponent(tracker)}`);
   for (const peer of magnet.peers) fields.push(`x.pe=${formatEndpoint(peer)}`);
+  for (const url of magnet.webSeeds ?? []) fields.push(`ws=${encodeURIComponent(url)}`);
+  for (const url of magnet.torrentUrls ?? []) fields.push(`xs=${encodeURIComponent(url)}`);
   if (magnet.selectOnly?.length) {
     fields.push(
       `so=${magnet.selectOnly.map(([first, last]) => (first === last ? first : `${first}-${last}`)).join(',')}`,
@@ -181,6 +198,10 @@ function parseBase32(text: string): Uint8Array | undefined {
     }
   }
   return bytes;
+}
+
+function readWebUrls(texts: readonly string[] = []): string[] {
+  return [...new Set(texts.flatMap((text) => webUrl(text) ?? []))];
 }
 
 function readRanges(text: string): FileRange[] {

@@ -120,10 +120,10 @@ export interface MetainfoFields {
   readonly trackers?: readonly (readonly string[])[];
   /** URLs of web servers that have the files (BEP 19). */
   readonly webSeeds?: readonly string[];
-  readonly comment?: string;
-  readonly createdBy?: string;
+  readonly comment?: string | undefined;
+  readonly createdBy?: string | undefined;
   /** Seconds since 1970. */
-  readonly creationDate?: number;
+  readonly creationDate?: number | undefined;
 }
 
 /** Returns a torrent file with this info dictionary, whole or in parts. Its bytes are not changed. */

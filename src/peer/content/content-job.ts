@@ -1,7 +1,7 @@
 // The database has the torrent and the files of a content. Its job is the rest that the next run needs, and its entry
 // stores that.
 
-import { formatMagnet } from '../../bittorrent/magnet.ts';
+import { formatMagnet, type LinkUrls } from '../../bittorrent/magnet.ts';
 import type { PeerContentOptions } from './content-options.ts';
 import type { PeerContent } from './peer-content.ts';
 
@@ -12,9 +12,14 @@ export interface ContentJob {
   /** A paused content of `send` may have nothing but this job, until its sender offers it again. */
   readonly isSent?: boolean | undefined;
   /** Until it has a torrent file. */
-  readonly link?: (Pick<PeerContentOptions, 'folder' | 'saveAs' | 'offered'> & { readonly magnet: string }) | undefined;
+  readonly link?: SavedLink | undefined;
   /** `PeerContentOptions.pendingUpdate`, until its files are open. */
   readonly update?: object | undefined;
+}
+
+/** The URLs are not part of `magnet`: escaping them could make it too long to be read again. */
+interface SavedLink extends Pick<PeerContentOptions, 'folder' | 'saveAs' | 'offered'>, LinkUrls {
+  readonly magnet: string;
 }
 
 /** The list of entries, as the list of contents sees it. */
@@ -33,13 +38,18 @@ export function jobOf(content: PeerContent): ContentJob | undefined {
   const { infoHash, name, tiers, folder, saveAs, offered, isPausedByHand: isPaused } = content;
   const publisher = content.state === 'seeding' ? undefined : content.versions.namedKey;
   if (isPaused && content.sent) return { isPaused, publisher, isSent: true };
-  const { pendingUpdate: update, metainfo } = content.download ? NOTHING_PENDING : content.wanted;
+  const {
+    pendingUpdate: update,
+    metainfo,
+    webSeeds,
+    torrentUrls,
+  } = content.download ? NOTHING_PENDING : content.wanted;
   if (update) return { isPaused, publisher, update };
   // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
   if (content.download || content.sent || content.isStaged || metainfo)
     return isPaused || publisher !== undefined ? { isPaused, publisher } : undefined;
   const magnet = formatMagnet({ infoHash, trackers: tiers.flat(), peers: [], ...(name !== undefined && { name }) });
-  return { isPaused, publisher, link: { magnet, folder, saveAs, offered } };
+  return { isPaused, publisher, link: { magnet, folder, saveAs, offered, webSeeds, torrentUrls } };
 }
 
 const NOTHING_PENDING: Partial<PeerContentOptions> = {};

@@ -15,6 +15,7 @@ import type { DownloadManager } from './download-manager.ts';
 import type { ContentGetOptions } from './get-options.ts';
 import type { PeerContent, PeerSources } from './peer-content.ts';
 import { checkedName, type WantedContent } from './wanted-content.ts';
+import { withWebSeeds } from './with-web-seeds.ts';
 
 /** Contents that are opened at the same time at a start, so that the threads exchange their messages in batches. */
 const RESTORED_TOGETHER = 64;
@@ -147,9 +148,9 @@ export class ContentList {
     { start, onFailure, folder, peers = [], ...options }: ContentGetOptions,
   ): Promise<PeerContent> {
     if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
-    const metainfo =
-      wanted.metainfo ?? (await this.#manager.storage.storedVersion(formatInfoHash(wanted.infoHash)))?.metainfo;
     const sha1 = formatInfoHash(wanted.infoHash);
+    const torrent = wanted.metainfo ?? (await this.#manager.storage.storedVersion(sha1))?.metainfo;
+    const metainfo = torrent && withWebSeeds(torrent, wanted.webSeeds);
     while (this.#handOvers.has(sha1)) await this.#replacing.drained(sha1);
     const named = [...wanted.peers, ...peers].map((peer) => ({ ...peer, isNamed: true }));
     const content = await this.add(

@@ -1,3 +1,4 @@
+import type { LinkUrls } from '../../bittorrent/magnet.ts';
 import type { Sent } from '../../bittorrent/metainfo.ts';
 import type { FileCopies, FollowedLinks } from '../disk/file-layer.ts';
 import type { StateTable } from '../disk/state-table.ts';
@@ -47,7 +48,7 @@ export interface AddOptions {
 }
 
 /** What a `PeerContent` starts with. */
-export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions {
+export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions, LinkUrls {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   /** A torrent file. If omitted, it is fetched from peers. */

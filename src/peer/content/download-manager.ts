@@ -325,6 +325,7 @@ export class DownloadManager implements ContentHost {
       isPrivate: content.isPrivate,
       maxBytes: () => content.listLimits.bytes,
       trackers: () => content.tiers,
+      webSeeds: content.wanted.webSeeds,
       dial: () => this.#dialer.connect(content),
       meet: (peers) => this.#meet(content, peers),
       earlier: (name) => this.#earlier(content, 'torrent', name),

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { LIST_LIMITS, type ListLimits, SHORT_LIST_LIMITS } from '../../bittorrent/list-limits.ts';
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { MAX_TORRENT_URLS, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
 import { isOnLink } from '../../net/nearby.ts';
 import { Emitter } from '../../runtime/emitter.ts';
@@ -25,6 +25,8 @@ import type { Download, DownloadEvent } from '../swarm/download.ts';
 import type { DownloadOwner, Problem } from '../swarm/download-status.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import { VersionKeeper } from '../swarm/versions/version-keeper.ts';
+import type { TorrentUrls } from '../swarm/web/torrent-urls.ts';
+import type { WebSeedProblem } from '../swarm/web/web-seed.ts';
 import { ContentAnnounces, type PeerSources } from './content-announces.ts';
 import { ContentLoop, type LoopedContent } from './content-loop.ts';
 import type { AddOptions, PeerContentOptions, StartMode } from './content-options.ts';
@@ -46,7 +48,7 @@ export type ContentEvent =
   | { readonly type: 'version'; readonly version: Version }
   /** `stall` has changed. A new state ends it without this event. */
   | { readonly type: 'stall' }
-  /** These events of its download are passed on. */
+  /** These events of its download are passed on. A failed URL of its torrent file is a `web seed` event too. */
   | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' | 'user-modified' }>;
 
 /** What the Download Manager does for each of its contents. */
@@ -75,6 +77,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   readonly stalls = new StallWatch(this, () => this.#events.emit({ type: 'stall' }));
   /** The search for its metadata. It also holds the connections while the files are opened and checked. */
   search: MetadataFetch | undefined;
+  /** Defined once the search has asked the URLs of its magnet link for the torrent file. */
+  torrentUrls: TorrentUrls | undefined;
   #options: PeerContentOptions;
   readonly #manager: ContentHost;
   readonly #sources: PeerSources;
@@ -272,9 +276,17 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#options.saveAs;
   }
 
-  /** The number of peers that may have it, from any source, and of its web seeds. */
+  /** The number of peers that may have it, from any source, and of the web servers that may have it or its torrent. */
   get knownPeers(): number {
-    return this.candidates.size + (this.#download?.transfer?.connections.webSeeds?.allowed ?? 0);
+    if (this.#download) return this.candidates.size + (this.#download.transfer?.connections.webSeeds?.allowed ?? 0);
+    const urls = this.#metainfo?.webSeeds ?? this.torrentUrls?.promising ?? this.#options.torrentUrls ?? [];
+    return this.candidates.size + urls.length;
+  }
+
+  /** The `web seed` events that still matter. */
+  get webProblems(): WebSeedProblem[] {
+    const ofSeeds = this.#download?.transfer?.connections.webSeeds?.problems ?? [];
+    return [...(this.torrentUrls?.problems ?? []), ...ofSeeds];
   }
 
   /** The options to download it again to another place. */
@@ -564,8 +576,15 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.search?.close();
     this.search = search;
     const closing = addAbortListener(signal, () => search.close());
-    const torrent = await search.run().finally(() => closing[Symbol.dispose]());
+    const asking = this.scope.child();
+    asking.spawn(() => this.#askTorrentUrls(asking, search));
+    const torrent = await search.run().finally(() => {
+      closing[Symbol.dispose]();
+      void asking.close();
+    });
+    const linkedTrackers = new Set(this.tiers.flat());
     if (torrent) this.#learn(torrent);
+    if (this.tiers.flat().some((url) => !linkedTrackers.has(url))) this.#announces.enterAnew();
     // These connections have proven no key.
     if (this.sent && !this.#options.sent) search.close();
   }
@@ -613,6 +632,19 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   release(): void {
     this.search?.close();
     this.#download?.close();
+  }
+
+  async #askTorrentUrls(scope: Scope, search: MetadataFetch): Promise<void> {
+    const urls = this.#options.torrentUrls?.slice(0, MAX_TORRENT_URLS);
+    if (!urls) return;
+    // Few contents need the HTTP client.
+    const { TorrentUrls } = await import('../swarm/web/torrent-urls.ts');
+    this.torrentUrls = new TorrentUrls(scope, {
+      urls,
+      infoHash: this.infoHash,
+      found: (metainfo) => search.supply(metainfo),
+      tell: (problem) => this.#events.emit({ type: 'web seed', ...problem }),
+    });
   }
 
   #pauseSearch(): void {

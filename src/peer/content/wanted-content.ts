@@ -3,7 +3,13 @@ import { readFile, stat } from 'node:fs/promises';
 import { sep } from 'node:path';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { INFO_HASH_DIGITS, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { type Magnet, type MagnetError, type PeerEndpoint, parseMagnet } from '../../bittorrent/magnet.ts';
+import {
+  type LinkUrls,
+  type Magnet,
+  type MagnetError,
+  type PeerEndpoint,
+  parseMagnet,
+} from '../../bittorrent/magnet.ts';
 import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
 import { checkPath } from '../../bittorrent/torrent-paths.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
@@ -19,7 +25,7 @@ import { visibleName } from '../store/ownership/saved-name.ts';
 import type { OfferedAs } from './offered-as.ts';
 
 /** What is known about a content to download. Pass it to `ContentList.download`. */
-export interface WantedContent {
+export interface WantedContent extends LinkUrls {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly metainfo?: Uint8Array;

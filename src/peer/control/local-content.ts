@@ -31,7 +31,7 @@ export type ContentNotice =
   | { readonly type: 'fault'; readonly peer: string; readonly pieces: number; readonly isBanned: boolean }
   /** Names that the disk cannot store were changed. */
   | { readonly type: 'renamed'; readonly files: readonly RenamedPath[] }
-  /** A web seed fails, lacks these files, or has another version of them. */
+  /** A web seed fails, lacks these files, or has another version of them. Or the `xs=` of a magnet link fails. */
   | { readonly type: 'web seed'; readonly url: string; readonly message: string; readonly files: readonly string[] }
   /** An edited file gets its original bytes back. None of them has been replaced yet. */
   | { readonly type: 'restoring'; readonly path: string };
@@ -127,8 +127,7 @@ export class LocalContent {
     });
     tellRenamed();
     tellRestored();
-    for (const problem of content.download?.transfer?.connections.webSeeds?.problems ?? [])
-      listener({ type: 'web seed', ...problem });
+    for (const problem of content.webProblems) listener({ type: 'web seed', ...problem });
   }
 
   /** Returns one bit per piece that the peer has, starting with the highest bit of the first byte. */

@@ -8,11 +8,15 @@ import { hostname, tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
-import { parseMagnet } from '../../bittorrent/magnet.ts';
+import { MAX_WEB_SEEDS } from '../../bittorrent/bep19.ts';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { MAX_TORRENT_URLS, parseMagnet } from '../../bittorrent/magnet.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { makeEntries } from '../disk/tree/testing/disk-tree.ts';
 import { folderOfSender } from '../sending/sender-folder.ts';
 import { InProcessMachine } from '../store/testing/in-process-machine.ts';
+import { testContent } from '../store/testing/test-content.ts';
+import { sendRange, serve, UNKNOWN_HOST_URL, withWebSeeds } from '../swarm/web/testing/test-web-seed.ts';
 import { TestSite } from '../urls/testing/test-site.ts';
 import { realWeb } from '../urls/web.ts';
 import type { LocalPeer } from './local-peer.ts';
@@ -268,6 +272,39 @@ export function peerControlConformance(
       const { warnings } = await peer.get(`magnet:?xt=urn:btih:${UNKNOWN}&x.pe=127.0.0.1:9`, { paused: true });
       assert.match(warnings.join(), /^ignoring 127\.0\.0\.1:9/);
       await peer.remove(UNKNOWN);
+    });
+
+    test('downloads a magnet link that names only web servers', async (t) => {
+      const content = testContent([{ path: [], length: 100_000 }], { pieceLength: 16_384 });
+      const { url } = await serve(t, (request, response) => {
+        if (request.url === '/x.torrent') response.end(content.metainfo);
+        else sendRange(content, request, response);
+      });
+      const link = `magnet:?xt=urn:btih:${formatInfoHash(content.info.infoHash)}&xs=${url}x.torrent&ws=${url}`;
+      const download = await peer.get(link);
+      await download.completed();
+      assert.deepEqual(download.warnings, []);
+      assert.ok((await readFile(path('downloads', 'content'))).equals(content.bytes));
+      await peer.remove(download.sha1, { deleteFiles: true });
+    });
+
+    test('warns of web seeds and torrent URLs that it does not use', async () => {
+      const warningsOf = async (text: string) => (await peer.get(text, { paused: true })).warnings.join();
+      const urls = (count: number) => Array.from({ length: count }, (_, i) => `${UNKNOWN_HOST_URL}${i}`);
+      const link = `magnet:?xt=urn:btih:${UNKNOWN}&xs=${urls(MAX_TORRENT_URLS + 2).join('&xs=')}`;
+      assert.match(await warningsOf(link), /^only the first 10 xs= .* ignoring the last 2$/);
+      assert.match(
+        await warningsOf(`magnet:?xt=urn:btih:${UNKNOWN}&ws=${UNKNOWN_HOST_URL}`),
+        /new ws= and xs= .* ignored/,
+      );
+      await peer.remove(UNKNOWN);
+      const { metainfo, info } = withWebSeeds(
+        testContent([{ path: [], length: 9 }], { pieceLength: 16_384 }),
+        ...urls(MAX_WEB_SEEDS + 3),
+      );
+      await writeFile(path('many.torrent'), metainfo);
+      assert.match(await warningsOf(path('many.torrent')), /^only the first 5000 web seeds .* ignoring the last 3$/);
+      await peer.remove(formatInfoHash(info.infoHash));
     });
 
     test('offers a content to a machine, which reports back', async () => {

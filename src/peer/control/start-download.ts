@@ -20,6 +20,7 @@ import type { GetOptions } from './peer-control.ts';
 import { PeerError, unknownContent } from './peer-error.ts';
 import { realFolder } from './peer-folder.ts';
 import { pauseIfSuperseded, whenSuperseded } from './superseded.ts';
+import { unusedUrlWarnings } from './unused-urls.ts';
 import type { Asked } from './user-memory.ts';
 import { explainMissingDht } from './without-dht.ts';
 
@@ -160,7 +161,7 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
     asksForUserModified(content, files)
   )
     await content.restore(request.overwrite);
-  const warnings = [...warningsOf(found), ...(update?.warnings ?? [])];
+  const warnings = [...warningsOf(found), ...unusedUrlWarnings(found, content), ...(update?.warnings ?? [])];
   for (const { path, keptAs } of peer.paths.takeUnreported()) {
     warnings.push(`an interrupted update is finished now, and has kept your ${path} as ${keptAs}`);
   }
@@ -279,8 +280,9 @@ function isIn(content: PeerContent, folder: string | undefined): boolean {
 
 async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<void> {
   await peer.discovery.cluster.locate().catch(async (error) => {
-    // The wait for a manifest ends by itself.
-    const isHelped = () => content.knownPeers > 0 || content.download?.picker.isDone;
+    // The wait for a manifest ends by itself. A torrent file from the link's `xs=` may have brought trackers.
+    const isHelped = () =>
+      content.knownPeers > 0 || (content.torrentUrls && content.tiers.length > 0) || content.download?.picker.isDone;
     if (isHelped()) return;
     if (error.code !== 'NO_TRACKER' || !peer.discovery.neighbours) throw error;
     const advised = await withAdvice(peer.discovery, nobodyHas(content.name ?? content.sha1, error));

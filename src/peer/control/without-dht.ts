@@ -24,7 +24,7 @@ export async function explainMissingDht(
     throw new TrackerError('NO_TRACKER', message, { cause: error });
   });
   const look = () => {
-    if (content.stall?.code !== 'NO_PEERS' || content.download?.bytesDone) return;
+    if (content.stall?.code !== 'NO_PEERS' || content.download?.bytesDone || content.tiers.length > 0) return;
     forget();
     warn?.(`${cause}; waiting until somebody in your network shares it. Otherwise, ${REMEDY}`);
   };

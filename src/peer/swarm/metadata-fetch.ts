@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import type { BlobStatus } from '../../bittorrent/blob-messages.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
+import type { Metainfo } from '../../bittorrent/metainfo.ts';
+import { encodeMetainfo, type MetainfoFields } from '../../bittorrent/metainfo-create.ts';
 import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
@@ -65,6 +66,7 @@ export interface MetadataFetchOptions {
   maxBytes(): number;
   /** For the torrent file. */
   trackers(): readonly (readonly string[])[];
+  readonly webSeeds?: readonly string[] | undefined;
   /** Connects to candidates while `seeksPeers` holds. */
   dial(): void;
   /** Opens the firewall for introduced peers, and connects to them. */
@@ -169,6 +171,18 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
     // Peers that failed here may still have pieces.
     this.#options.candidates.retryAll();
     return this.#found?.torrent;
+  }
+
+  /** Ends the search with a torrent file from elsewhere, which has the right info hash. Its sources follow the link's. */
+  supply({ info, trackers, webSeeds, createdBy }: Metainfo): void {
+    if (!this.#isSeeking) return;
+    const linked = this.#options.trackers();
+    const known = new Set(linked.flat());
+    this.#keep(info.infoBytes, {
+      trackers: [...linked, ...trackers.map((tier) => tier.filter((url) => !known.has(url)))],
+      webSeeds: [...new Set([...(this.#options.webSeeds ?? []), ...webSeeds])],
+      createdBy,
+    });
   }
 
   /** Also ends the connections on which the metadata is passed on. Can be called twice. */
@@ -299,13 +313,19 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
 
   #finish(bytes: Uint8Array, sender: MetadataConversation | undefined): void {
     if (!this.#isSeeking) return;
-    const torrent = encodeMetainfo(bytes, { trackers: this.#options.trackers() });
-    // Only the end of the dictionary follows.
-    this.#found = { torrent, info: torrent.subarray(-1 - bytes.length, -1) };
-    freeBuffer(bytes);
-    void this.#asking!.close();
+    const { trackers, webSeeds = [], candidates } = this.#options;
     // A preview closes the connection, and other clients wait a minute before they connect again.
-    if (sender?.endpoint) this.#options.candidates.add(sender.endpoint);
+    if (sender?.endpoint) candidates.add(sender.endpoint);
+    this.#keep(bytes, { trackers: trackers(), webSeeds });
+    freeBuffer(bytes);
+  }
+
+  #keep(info: Uint8Array, fields: MetainfoFields): void {
+    const torrent = encodeMetainfo(info, fields);
+    // Only the web seeds and the end of the dictionary follow the info dictionary.
+    const start = encodeMetainfo([], { ...fields, webSeeds: [] }).length - 1;
+    this.#found = { torrent, info: torrent.subarray(start, start + info.length) };
+    void this.#asking!.close();
     for (const { isSeeker, blobs } of this.#conversations) if (isSeeker) blobs?.tellStatus();
   }
 

@@ -1,6 +1,6 @@
 // An update must survive a restart. This turns its request into JSON for the row of its entry, and back.
 
-import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
+import { formatMagnet, type LinkUrls, parseMagnet } from '../../../bittorrent/magnet.ts';
 import { encodeVersion, uncheckedVersion } from '../../base/versions/version.ts';
 import type { ContentGetOptions } from '../../content/get-options.ts';
 import type { WantedContent } from '../../content/wanted-content.ts';
@@ -17,7 +17,7 @@ export interface UpdateInOptions extends UpdateOptions {
 }
 
 /** An update that has begun. It tells the next run where to look for a journal. Bytes are in base64. */
-export interface UpdateJob extends Omit<UpdateStyle, 'trustsRecords'> {
+export interface UpdateJob extends Omit<UpdateStyle, 'trustsRecords'>, LinkUrls {
   /** The path may have no version yet. Its files then count as copies, and any that differ stop the update. */
   readonly mayBeFirst?: boolean | undefined;
   /** What to download. Without it, the update is not resumed, but a switch that has begun is finished. */
@@ -40,11 +40,13 @@ export interface PendingUpdate extends UpdateJob {
 
 /** As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead. */
 export function toResume(wanted: WantedContent, options: UpdateOptions): UpdateJob {
-  const { infoHash, name, trackers, metainfo } = wanted;
+  const { infoHash, name, trackers, metainfo, webSeeds, torrentUrls } = wanted;
   const { sent, version, publisher, isAtomic, onEdit, onReplaced, keepsUnchanged, mayBeFirst } = options;
   if (sent) return {};
   return {
     magnet: formatMagnet({ infoHash, trackers, peers: [], ...(name !== undefined && { name }) }),
+    webSeeds,
+    torrentUrls,
     metainfo: metainfo && Buffer.from(metainfo).toString('base64'),
     version: version && Buffer.from(encodeVersion(version)).toString('base64'),
     publisher,
@@ -62,11 +64,13 @@ export function pendingUpdateOf(folder: string, wanted: WantedContent, options: 
 
 /** The reverse of `toResume`. */
 export function resumed(job: UpdateJob): { wanted: WantedContent; options: UpdateOptions } | undefined {
-  const { mounts: _, magnet, metainfo, version, ...options } = job;
+  const { mounts: _, magnet, webSeeds, torrentUrls, metainfo, version, ...options } = job;
   if (magnet === undefined) return undefined;
   return {
     wanted: {
       ...parseMagnet(magnet),
+      ...(webSeeds && { webSeeds }),
+      ...(torrentUrls && { torrentUrls }),
       ...(metainfo && { metainfo: Buffer.from(metainfo, 'base64') }),
     },
     options: { ...options, version: version ? uncheckedVersion(Buffer.from(version, 'base64')) : undefined },

@@ -9,6 +9,7 @@ import type { Download } from '../swarm/download.ts';
 import type { DownloadState } from '../swarm/download-status.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import { CLOSED_BEFORE_HANDSHAKE } from '../swarm/session/session-ends.ts';
+import type { TorrentUrls } from '../swarm/web/torrent-urls.ts';
 import type { OpenFile } from './content-state.ts';
 
 /** docs/reference/stalls.md explains each. */
@@ -49,12 +50,17 @@ export interface StalledContent {
   readonly unprovenKey: string | undefined;
   readonly openFile: OpenFile | undefined;
   readonly search: MetadataFetch | undefined;
+  readonly torrentUrls: TorrentUrls | undefined;
   readonly download: Download | undefined;
 }
 
 /** @param content one that is neither paused nor complete */
 export function stallReason(content: StalledContent): StallReason {
-  return localReason(content) ?? connectedReason(content) ?? webSeedReason(content) ?? unconnectedReason(content);
+  const local = localReason(content);
+  if (local) return local;
+  const { code, message } = connectedReason(content) ?? webSeedReason(content) ?? unconnectedReason(content);
+  const obstacle = content.download ? undefined : content.torrentUrls?.obstacle;
+  return { code, message: obstacle ? `${message}; ${obstacle}` : message };
 }
 
 /** While this machine is the obstacle, the peers are not to blame. */
@@ -112,9 +118,13 @@ function connectedReason(content: StalledContent): StallReason | undefined {
 }
 
 function webSeedReason({ download }: StalledContent): StallReason | undefined {
-  const seeds = download?.connections.webSeeds?.statuses() ?? [];
+  const webSeeds = download?.connections.webSeeds;
+  const seeds = webSeeds?.statuses() ?? [];
   const seed = seeds.find(({ problem }) => problem !== null) ?? seeds.find(({ state }) => state === 'active');
-  return seed && { code: 'WEB_SEED', message: seed.problem ?? `the web seed ${seed.url} sends nothing` };
+  if (!seed) return undefined;
+  const example = seed.problem ?? `the web seed ${seed.url} sends nothing`;
+  const summary = webSeeds?.summary;
+  return { code: 'WEB_SEED', message: summary ? `${summary}; ${example}` : example };
 }
 
 function unconnectedReason(content: StalledContent): StallReason {

@@ -55,6 +55,7 @@ export function contentStatus(
   const compression = connections?.compression;
   const webSeeds = connections?.webSeeds?.statuses();
   const trackers = trackerStatuses(content.tiers, announcing?.trackers);
+  const unlistedWebSeeds = connections?.webSeeds?.unlisted;
   const lacks = download ? lacksOf(download) : [];
   return {
     id,
@@ -103,6 +104,7 @@ export function contentStatus(
     ...(copies?.length && { copies }),
     ...(publicIn !== undefined && { publicIn }),
     ...(webSeeds?.length ? { webSeeds } : {}),
+    ...(unlistedWebSeeds ? { unlistedWebSeeds } : {}),
     ...(version && { version: { number: version.number, key: version.key, isOwn: sharedPath !== undefined } }),
     ...(following && { following }),
     ...(delivery && { delivery }),

@@ -7,12 +7,15 @@ import { TallBox } from '../tall-box.tsx';
 
 /** The web servers that a download has tried. Nothing if there are none. */
 export function WebSeedsCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { webSeeds = [], name, sha1 } = content.value;
+  const { webSeeds = [], unlistedWebSeeds, name, sha1 } = content.value;
   if (webSeeds.length === 0) return null;
   // Two URLs may differ only in their queries, which are not shown.
   const rows = webSeeds.map((seed, place) => ({ ...seed, place }));
+  const title = unlistedWebSeeds
+    ? `Web seeds (${rows.length} of ${rows.length + unlistedWebSeeds} tried)`
+    : 'Web seeds';
   return (
-    <Card title="Web seeds" flush>
+    <Card title={title} flush>
       <TallBox label="List of web seeds">
         <DataTable
           caption={`Web seeds of ${name ?? sha1}`}

@@ -60,6 +60,7 @@ describe('A torrent file', () => {
       createdBy: 'test',
       creationDate: 12,
       webSeeds: [],
+      omittedWebSeeds: 0,
     });
     assert.equal(info.name, 'a.bin');
     assert.equal(info.isFolder, false);

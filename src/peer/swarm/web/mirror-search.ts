@@ -52,9 +52,9 @@ export class MirrorSearch {
     this.#untried = [...options.urls];
   }
 
-  /** True if each mirror has had a probe, and none is running. */
+  /** True if each mirror has been found or has failed. */
   get hasTriedAll(): boolean {
-    return this.#untried.length === 0 && this.#probes.size === 0;
+    return this.#untried.length === 0 && this.#probes.values().every(({ seed }) => seed.failure !== undefined);
   }
 
   /** Probes as many untried mirrors as there is room for. */

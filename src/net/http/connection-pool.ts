@@ -9,6 +9,8 @@ import { httpModule, type Route } from './http-client.ts';
 /** Servers whose addresses and connections one pool keeps. */
 const MAX_ORIGINS = 16;
 
+export type LookUp = (url: URL, signal: AbortSignal) => Promise<LookupAddress[]>;
+
 /**
  * Keeps connections open between requests. It looks up each server only once, so a guard that checks the addresses
  * of a route also covers the connections that are open already.
@@ -16,12 +18,17 @@ const MAX_ORIGINS = 16;
 export class ConnectionPool {
   /** By origin, the oldest first. */
   readonly #routes = new Map<string, Route & { readonly agent: Agent }>();
+  readonly #lookUp: LookUp;
+
+  constructor(lookUp: LookUp = addressesOf) {
+    this.#lookUp = lookUp;
+  }
 
   /** @throws the error of the look-up, or the signal's reason */
   async routeTo(url: URL, signal: AbortSignal): Promise<Route> {
     const known = this.#routes.get(url.origin);
     if (known) return known;
-    const addresses = await untilAborted(addressesOf(url), signal);
+    const addresses = await untilAborted(this.#lookUp(url, signal), signal);
     signal.throwIfAborted();
     const route = this.#routes.get(url.origin) ?? {
       addresses,

@@ -2,8 +2,12 @@ import { fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { PieceSet } from '../../base/bitfield.ts';
 import type { DownloadStatus } from '../download-status.ts';
+import { LookUpQueue } from './look-up-queue.ts';
 import { WebClient } from './web-client.ts';
 import { WebReader } from './web-reader.ts';
+
+/** All peers of a process share its resolver. */
+const lookUps = new LookUpQueue();
 
 /**
  * Returns a file that we need and a mirror may have; undefined if there is none. It starts at a random piece, so large
@@ -30,7 +34,7 @@ export function fileToProbe({ info, picker, scope }: DownloadStatus, offered: Pi
  * @throws {WebError}
  */
 export async function probe(scope: Scope, url: URL, size: number): Promise<void> {
-  const client = new WebClient();
+  const client = new WebClient((target, signal) => lookUps.addressesOf(target, signal));
   scope.defer(() => client.close());
   const reader = new WebReader({ client, sizeOf: () => size, urlOf: () => url, answered() {}, received() {} }, scope);
   await reader.read(0, 0, 1);

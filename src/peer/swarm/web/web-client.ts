@@ -1,4 +1,4 @@
-import { ConnectionPool } from '../../../net/http/connection-pool.ts';
+import { ConnectionPool, type LookUp } from '../../../net/http/connection-pool.ts';
 import {
   type HttpReply,
   type HttpRequest,
@@ -18,7 +18,11 @@ export interface WebRequest extends Pick<HttpRequest, 'signal' | 'mayDowngrade'>
 
 /** Fetches files over connections that stay open, under the rules for addresses from strangers. */
 export class WebClient {
-  readonly #pool = new ConnectionPool();
+  readonly #pool: ConnectionPool;
+
+  constructor(lookUp?: LookUp) {
+    this.#pool = new ConnectionPool(lookUp);
+  }
 
   /**
    * Returns the first reply that is no redirect, whatever its status. Has no time limit of its own.

@@ -23,7 +23,16 @@ export interface Client extends AsyncDisposable {
 export async function startClient(launcher: string | undefined, folder: string): Promise<Client> {
   const files = join(folder, 'files');
   mkdirSync(files);
-  const ours = ['peer', '--api-port', '0', '--data', join(folder, 'data'), '--downloads', files, '--no-local-discovery'];
+  const ours = [
+    'peer',
+    '--api-port',
+    '0',
+    '--data',
+    join(folder, 'data'),
+    '--downloads',
+    files,
+    '--no-local-discovery',
+  ];
   const command: [string, ...string[]] = launcher
     ? [launcher, ...ours, '--json']
     : ['/usr/bin/python3', join(import.meta.dirname, 'libtorrent-client.py'), files];

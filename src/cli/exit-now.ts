@@ -17,3 +17,12 @@ export async function guardExit(): Promise<void> {
     if (hasNativeChildren()) libc?.exitAtOnce(code);
   });
 }
+
+/** Ends the process after its `exit` listeners, without waiting for look-ups of names. These cannot be cancelled. */
+export async function exitDespiteLookUps(): Promise<void> {
+  const libc = await loadNative(() => import('../net/linux/libc.ts'));
+  if (!libc) return;
+  process.on('exit', (code) => libc.exitAtOnce(code));
+  await Promise.all([process.stdout, process.stderr].map((stream) => new Promise((done) => stream.write('', done))));
+  process.exit();
+}

@@ -23,6 +23,11 @@ process.on('uncaughtException', (error) => {
 });
 const code = await run(process.argv);
 if (code !== EXIT_DONE) process.exitCode = code;
+// Old torrents name trackers and mirrors whose name servers no longer answer.
+const usesTorrents = ['get', 'peer', 'share'].includes(process.argv[2]);
+if (usesTorrents && process.getActiveResourcesInfo().includes('GetAddrInfoReqWrap')) {
+  await (await import('./exit-now.ts')).exitDespiteLookUps();
+}
 
 /** Runs the command named by the arguments and returns the exit code. */
 async function run(argv: readonly string[]): Promise<number> {

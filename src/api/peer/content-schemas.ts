@@ -234,7 +234,7 @@ export const PeerContentSchema = z
         'The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`',
     }),
     unlistedWebSeeds: z.number().int().optional().meta({
-      description: 'The number of further web seeds that were tried. `webSeeds` lists at most 20, those in use first',
+      description: 'The number of further web seeds that were tried. `webSeeds` lists at most 200, those in use first',
     }),
     version: VersionSchema.optional().meta({ description: 'Missing if its publisher is not known to number versions' }),
     following: FollowingSchema.optional().meta({ description: 'Only if its path is watched or followed' }),

@@ -165,7 +165,7 @@ export interface ContentStatus {
   readonly wrongFrom: string | null;
   /** The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`. */
   readonly webSeeds?: WebSeedStatus[] | undefined;
-  /** The number of further web seeds that were tried. `webSeeds` lists at most 20, those in use first. */
+  /** The number of further web seeds that were tried. `webSeeds` lists at most 200, those in use first. */
   readonly unlistedWebSeeds?: number | undefined;
   /** True if it is shared or sent from the files of this peer's user, with a version or without. */
   readonly isShared?: boolean | undefined;

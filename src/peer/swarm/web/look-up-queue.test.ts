@@ -7,6 +7,7 @@ test('looks up two names at a time, skips those that were given up, and lets add
   const started = new Map<string, () => void>();
   const queue = new LookUpQueue(
     ({ hostname }) => new Promise((_, reject) => started.set(hostname, () => reject(new Error('unknown')))),
+    2,
   );
   const ask = (host: string, signal = t.signal) =>
     queue.addressesOf(new URL(`http://${host}/`), signal).catch((error) => error.message);

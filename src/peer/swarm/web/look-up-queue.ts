@@ -1,18 +1,21 @@
-// Node asks the system's resolver for two names at a time, and cannot cancel the look-ups that wait. Dozens of them would
+// Node asks the system's resolver for a few names at a time, and cannot cancel the look-ups that wait. Dozens of them would
 // hold up those of trackers, and the end of the process. So probes wait here, where they can leave.
 
 import type { LookupAddress } from 'node:dns';
 import { addressesOf } from '../../../net/http/connection-pool.ts';
 import { literalAddressOf } from '../../../net/http/http-client.ts';
 
-const MAX_LOOK_UPS = 2;
+/** libuv gives look-ups half of its threads. The launcher asks for enough of them to leave two for trackers. */
+const MAX_LOOK_UPS = Math.max(2, Math.floor((Number(process.env.UV_THREADPOOL_SIZE) || 0) / 2) - 2);
 
 export class LookUpQueue {
   readonly #lookUp: typeof addressesOf;
+  readonly #most: number;
   readonly #waiting = new Set<() => void>();
   #running = 0;
 
-  constructor(lookUp = addressesOf) {
+  constructor(lookUp = addressesOf, most = MAX_LOOK_UPS) {
+    this.#most = most;
     this.#lookUp = lookUp;
   }
 
@@ -43,7 +46,7 @@ export class LookUpQueue {
         resolve();
       };
       signal.addEventListener('abort', leave);
-      if (this.#running < MAX_LOOK_UPS) start();
+      if (this.#running < this.#most) start();
       else this.#waiting.add(start);
     });
   }

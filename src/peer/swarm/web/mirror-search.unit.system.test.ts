@@ -77,7 +77,7 @@ describe('A long list of web seeds', () => {
     const { clock, webSeeds, failed } = await search(t, single, mirrors(url, 100));
     await clock.advance(SILENCE_MS - 1_000);
     await until('all probes hang', () => asked.length === MAX_OPEN_PROBES);
-    assert.equal(webSeeds.unlisted + MAX_LISTED, MAX_OPEN_PROBES);
+    assert.equal(webSeeds.statuses().length, MAX_OPEN_PROBES);
     await clock.advance(1_000);
     await failed(MAX_PROBES);
   });
@@ -90,7 +90,7 @@ describe('A long list of web seeds', () => {
     const active = () => webSeeds.statuses().filter(({ state }) => state === 'active');
     await until('all slots are in use', () => active().length === MAX_IN_USE);
     await clock.advance(3_000);
-    assert.ok(webSeeds.unlisted + MAX_LISTED <= 2 * MAX_PROBES, String(asked.length));
+    assert.ok(webSeeds.statuses().length <= 2 * MAX_PROBES, String(asked.length));
   });
 
   it('sums up the failures in one message, and in the reason of the stall', async (t) => {

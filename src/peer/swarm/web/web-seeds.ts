@@ -17,8 +17,8 @@ import { WebSession, type WebSessionOwner } from './web-session.ts';
 /** Web seeds that one download uses at the same time, and that all downloads of the process use. */
 export const MAX_IN_USE = 3;
 const MAX_IN_PROCESS = boundByDescriptors(32, 1 / 40);
-/** Web seeds that a status lists. It is sent every second. */
-export const MAX_LISTED = 20;
+/** Web seeds that a status lists. It is sent every second. Programs rely on seeing all of a list of this length. */
+export const MAX_LISTED = 200;
 
 /** All peers of a process share its descriptors. */
 let inProcess = 0;

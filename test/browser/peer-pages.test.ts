@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
+import { TestUdpTracker } from '../../src/peer/discovery/trackers/testing/test-udp-tracker.ts';
 import { makeEntries } from '../../src/peer/disk/tree/testing/disk-tree.ts';
 import { testContent } from '../../src/peer/store/testing/test-content.ts';
 import { sendRange, serve, withWebSeeds } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
@@ -127,6 +128,25 @@ test('a torrent can be added by its URL, and the page lists its web seeds', { sk
     const seeds = page.getByRole('table', { name: 'Web seeds of content' });
     await seeds.getByText(url, { exact: true }).waitFor();
     await seeds.getByText(/cannot send content: .* 404/).waitFor();
+    await assertAccessibleIn(page, VIEWS);
+  });
+});
+
+test('the details of a download list its trackers, without passkeys', { skip: browserMissing }, async (t) => {
+  await using working = await TestUdpTracker.open();
+  Object.assign(working, { peers: [{ host: '127.0.0.1', port: 9 }], seeders: 7, leechers: 1 });
+  const daemon = await PeerDaemon.start(await Stage.open(t, cluster.network), 'daemon');
+  const urls = [working.url, `http://127.0.0.1:9/announce/${'c0ffee'.repeat(5)}`];
+  await browser.visit(daemon.url, {}, async (page) => {
+    await page.getByRole('button', { name: 'Add a download' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByRole('textbox').fill(`magnet:?xt=urn:btih:${'ab'.repeat(20)}&dn=film&tr=${urls.join('&tr=')}`);
+    await dialog.getByRole('button', { name: 'Download', exact: true }).click();
+    await page.getByText('Details', { exact: true }).click();
+    const rows = page.getByRole('table', { name: 'Trackers of film' }).getByRole('row');
+    await rows.filter({ hasText: /working, 7 seeders, 1 leecher1in \d/ }).waitFor();
+    await rows.filter({ hasText: /announce\/\*\*\*failed: .*ECONNREFUSED.*in \d+ s/ }).waitFor();
+    await rows.filter({ hasText: 'your cluster, working' }).waitFor();
     await assertAccessibleIn(page, VIEWS);
   });
 });

@@ -99,6 +99,8 @@ test('the status lists each tracker without its passkey, also while the download
   );
   assert.deepEqual([content.seeders, content.leechers, content.trackerError], [7, 3, null]);
   assert.doesNotMatch(JSON.stringify(content), /c0ffee/);
+  await cluster.stop('SIGKILL');
+  await waitFor('the outage', async () => (await peer.contents())[0].trackers[0].state === 'failed');
   await peer.post(`/${sha1}/pause`);
   await waitFor('no tracker to be used', async () => {
     const [{ trackers }] = await peer.contents();

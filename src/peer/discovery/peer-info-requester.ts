@@ -278,7 +278,9 @@ export class PeerInfoRequester {
         const instance = tracker ?? this.tracker;
         if (!instance) return [];
         const url = `udp://${formatEndpoint(instance)}`;
-        return [{ url, isCluster: true, isAsking: next === undefined, result, nextUnixMs: next?.unixMs }];
+        // An announce to the cluster never times out, so its result would not show an outage.
+        const shown = result && !this.tracker ? { unixMs: result.unixMs, failure: 'no instance answers' } : result;
+        return [{ url, isCluster: true, isAsking: next === undefined, result: shown, nextUnixMs: next?.unixMs }];
       },
       stop: async (leave) => {
         if (this.#link.hasFoundAny) await account.stop(UNLIMITED, leave);

@@ -1,5 +1,6 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { isLoopback } from '../../net/address.ts';
+import { ConcurrencyLimit } from '../../runtime/concurrency-limit.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { Version } from '../base/versions/version.ts';
@@ -17,8 +18,7 @@ import type { NearbyContent } from './local/nearby-contents.ts';
 import type { Neighbourhood } from './local/neighbourhood.ts';
 import { besideCluster, mergedPage } from './merged-list.ts';
 import type { PeerInfoRequester } from './peer-info-requester.ts';
-import { ConcurrencyLimit } from './trackers/concurrency-limit.ts';
-import { ignoreTrackerError, TrackerError } from './trackers/tracker-error.ts';
+import { ignoreTrackerError, stopped, TrackerError } from './trackers/tracker-error.ts';
 import { pause, withTimeout } from './trackers/with-timeout.ts';
 
 /** Answers are collected at least this long, so that the quickest does not decide what a name means. */
@@ -82,7 +82,7 @@ export class Directory {
   readonly #cluster: PeerInfoRequester;
   readonly #neighbours: Neighbourhood | undefined;
   readonly #warn: (news: LateNamesake) => void;
-  readonly #searches = new ConcurrencyLimit(MAX_SEARCHES);
+  readonly #searches = new ConcurrencyLimit(MAX_SEARCHES, stopped);
   readonly #scope: Scope;
   #list: KeptList | undefined;
 

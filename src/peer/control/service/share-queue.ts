@@ -2,9 +2,10 @@
 // the many steps of a share. So small files in a long queue start together, and go through each step one after the other.
 
 import { stat } from 'node:fs/promises';
+import { ConcurrencyLimit } from '../../../runtime/concurrency-limit.ts';
 import { Queue } from '../../../runtime/queue.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
-import { ConcurrencyLimit } from '../../discovery/trackers/concurrency-limit.ts';
+import { stopped } from '../../discovery/trackers/tracker-error.ts';
 
 /** Maximum number of shares, or of groups, that are hashed at the same time. A large share uses all processors. */
 const MAX_HASHING = 2;
@@ -20,7 +21,7 @@ type Task = () => Promise<void>;
 export class ShareQueue {
   readonly #closing: AbortSignal;
   readonly #isSmall: (path: string) => Promise<boolean>;
-  readonly #hashing = new ConcurrencyLimit(MAX_HASHING);
+  readonly #hashing = new ConcurrencyLimit(MAX_HASHING, stopped);
   /** Keeps the order while sizes are looked up. */
   readonly #arrivals = new Queue();
   /** The last group in the queue, while more small files may join it. */

@@ -1,13 +1,13 @@
+import { ConcurrencyLimit } from '../../../runtime/concurrency-limit.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { needsProofOfTracker, refusalToAsk, type TrackerRequest } from '../../base/named-by-strangers.ts';
 import type { AnnounceAnswer, AnnounceFields, Patience } from '../announcement.ts';
 import type { MachineNetwork } from '../network/machine-network.ts';
 import type { AddressQueue } from './address-queue.ts';
-import { ConcurrencyLimit } from './concurrency-limit.ts';
 import { announceByHttp, type HttpTrackerOptions, isHttpTracker } from './http-tracker.ts';
 import { addressesOf, type HostAddress, type LookUp, type TrackerUrl } from './tracker-address.ts';
-import { TrackerError } from './tracker-error.ts';
+import { stopped, TrackerError } from './tracker-error.ts';
 import { TrackerServer } from './tracker-server.ts';
 import { UdpTrackers } from './udp-trackers.ts';
 
@@ -36,7 +36,7 @@ export class TrackerAccess {
   readonly #scope: Scope;
   readonly #machine: MachineNetwork;
   readonly #udp: UdpTrackers;
-  readonly #connections = new ConcurrencyLimit(MAX_HTTP_REQUESTS);
+  readonly #connections = new ConcurrencyLimit(MAX_HTTP_REQUESTS, stopped);
   readonly #servers = new RecentMap<string, TrackerServer>(MAX_SERVERS);
   readonly #lookUps = new Map<string, ReturnType<LookUp>>();
 

@@ -1,13 +1,20 @@
 import { fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
+import { addressesOf, type LookUp } from '../../../net/http/connection-pool.ts';
+import { literalAddressOf } from '../../../net/http/http-client.ts';
+import { ConcurrencyLimit } from '../../../runtime/concurrency-limit.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { PieceSet } from '../../base/bitfield.ts';
 import type { DownloadStatus } from '../download-status.ts';
-import { LookUpQueue } from './look-up-queue.ts';
 import { WebClient } from './web-client.ts';
 import { WebReader } from './web-reader.ts';
 
-/** All peers of a process share its resolver. */
-const lookUps = new LookUpQueue();
+/** libuv gives look-ups half of its threads. The launcher asks for enough of them to leave two for trackers. */
+const MAX_LOOK_UPS = Math.max(2, Math.floor((Number(process.env.UV_THREADPOOL_SIZE) || 0) / 2) - 2);
+/** All peers of a process share its resolver, and cannot cancel a look-up that waits there. So probes wait here. */
+const lookUps = new ConcurrencyLimit(MAX_LOOK_UPS);
+
+const lookUp: LookUp = (url, signal) =>
+  literalAddressOf(url) === undefined ? lookUps.run(signal, () => addressesOf(url)) : addressesOf(url);
 
 /**
  * Returns a file that we need and a mirror may have; undefined if there is none. It starts at a random piece, so large
@@ -34,7 +41,7 @@ export function fileToProbe({ info, picker, scope }: DownloadStatus, offered: Pi
  * @throws {WebError}
  */
 export async function probe(scope: Scope, url: URL, size: number): Promise<void> {
-  const client = new WebClient((target, signal) => lookUps.addressesOf(target, signal));
+  const client = new WebClient(lookUp);
   scope.defer(() => client.close());
   const reader = new WebReader({ client, sizeOf: () => size, urlOf: () => url, answered() {}, received() {} }, scope);
   await reader.read(0, 0, 1);

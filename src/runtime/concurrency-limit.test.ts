@@ -33,10 +33,10 @@ test('skips a waiting task that was aborted', async () => {
   const waiting = limit.run(leaving.signal, async () => assert.fail('an aborted task ran'));
   const next = limit.run(NEVER, async () => 'done');
   leaving.abort();
-  await assert.rejects(waiting, { code: 'STOPPED' });
+  await assert.rejects(waiting, { name: 'AbortError' });
   await assert.rejects(
     limit.run(leaving.signal, async () => {}),
-    { code: 'STOPPED' },
+    { name: 'AbortError' },
   );
   first.resolve();
   await running;

@@ -1,17 +1,18 @@
-import { stopped } from './tracker-error.ts';
-
 /** Runs a limited number of tasks at a time. Others queue in order; an aborted task leaves the queue. */
 export class ConcurrencyLimit {
   #free: number;
   readonly #waiting = new Set<() => void>();
+  readonly #errorOf: (signal: AbortSignal) => unknown;
 
-  constructor(slots: number) {
+  /** @param errorOf returns the error for a task that leaves the queue. Default: the reason of its signal */
+  constructor(slots: number, errorOf = (signal: AbortSignal): unknown => signal.reason) {
     this.#free = slots;
+    this.#errorOf = errorOf;
   }
 
   /**
    * Runs the task as soon as the limit allows it.
-   * @throws {TrackerError} STOPPED if the signal aborts first; also any error from the task
+   * @throws the error of `errorOf` if the signal aborts first; also any error from the task
    */
   async run<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
     await this.#enter(signal);
@@ -25,7 +26,7 @@ export class ConcurrencyLimit {
   }
 
   #enter(signal: AbortSignal): Promise<void> {
-    if (signal.aborted) return Promise.reject(stopped(signal));
+    if (signal.aborted) return Promise.reject(this.#errorOf(signal));
     if (this.#free > 0) {
       this.#free--;
       return Promise.resolve();
@@ -41,7 +42,7 @@ export class ConcurrencyLimit {
       };
       const leave = () => {
         end();
-        reject(stopped(signal));
+        reject(this.#errorOf(signal));
       };
       this.#waiting.add(enter);
       signal.addEventListener('abort', leave);

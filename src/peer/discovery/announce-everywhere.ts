@@ -57,7 +57,10 @@ export class AnnouncingEverywhere implements Announcing {
     this.#elsewhere = ways.filter((way) => way !== undefined).map((way) => way.announce(content, events));
   }
 
-  /** The status of the tracker that knows the most peers, or else of one that fails. It has the warning of any and the reports of all. */
+  /**
+   * The status of the tracker that knows the most peers, or else of one that fails. It includes the first warning and
+   * the reports of all trackers.
+   */
   get status(): AnnouncingStatus {
     const all = [...this.#atTrackers, ...this.#elsewhere].flatMap(({ status }) => status ?? []);
     const living = all.filter(({ state }) => state !== 'stopped');

@@ -50,11 +50,11 @@ export class TrackerCheck {
     const { view, options } = this.#checked;
     const deadlineMs = performance.now() + PATIENCE_MS;
     let all = await this.#trackers();
-    for (let ms = FIRST_POLL_MS; !areSettled(all.filter(isNamed)) && performance.now() < deadlineMs; ms *= 2) {
+    for (let ms = FIRST_POLL_MS; !areSettled(all.filter(isOfTorrent)) && performance.now() < deadlineMs; ms *= 2) {
       if (!(await this.#pause(Math.min(ms, deadlineMs - performance.now())))) return;
       all = await this.#trackers();
     }
-    for (const { url, state, message } of all.filter(isNamed)) {
+    for (const { url, state, message } of all.filter(isOfTorrent)) {
       if ((state !== 'failed' && state !== 'asking') || this.#failing.has(url)) continue;
       this.#failing.add(url);
       const why = message ?? `the tracker has not answered within ${PATIENCE_MS / 1_000} seconds`;
@@ -67,7 +67,7 @@ export class TrackerCheck {
   /** Says when a tracker works after all. Returns once all do, or the check is ended. */
   async untilAllWork(): Promise<void> {
     while (this.#failing.size > 0 && (await this.#pause(PATIENCE_MS))) {
-      const byUrl = Map.groupBy((await this.#trackers()).filter(isNamed), ({ url }) => url);
+      const byUrl = Map.groupBy((await this.#trackers()).filter(isOfTorrent), ({ url }) => url);
       for (const url of this.#failing) {
         if (!byUrl.get(url)?.every(isWorking)) continue;
         this.#failing.delete(url);
@@ -100,7 +100,7 @@ function areSettled(trackers: readonly TrackerStatus[]): boolean {
   return !states.has('asking') && !(states.size === 1 && states.has('unused'));
 }
 
-function isNamed({ isCluster }: TrackerStatus): boolean {
+function isOfTorrent({ isCluster }: TrackerStatus): boolean {
   return !isCluster;
 }
 

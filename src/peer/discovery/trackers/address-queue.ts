@@ -13,7 +13,7 @@ type Waiter = (failure?: TrackerError) => void;
  * that wait fail too, instead of each waiting for a timeout of its own.
  */
 export class AddressQueue {
-  /** True once it has answered like a tracker to a request without a secret; see `named-by-strangers.ts`. */
+  /** True once it has answered `/announce` as a tracker does; see `named-by-strangers.ts`. */
   isProvenTracker = false;
   #isAnswering = false;
   #answers = 0;

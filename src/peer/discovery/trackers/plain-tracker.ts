@@ -32,7 +32,7 @@ interface Contact {
   readonly account: TrackerAccount<AnswerFrom>;
   /** Of the latest look-up. */
   addresses: readonly HostAddress[];
-  underWay: { readonly answer: Promise<AnnounceAnswer>; readonly news: string } | undefined;
+  underWay: { readonly answer: Promise<AnnounceAnswer>; readonly stage: string } | undefined;
 }
 
 /**
@@ -95,10 +95,10 @@ export class PlainTracker implements NamedTracker {
 
   #announceAt(contact: Contact, patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
     const { isCompleted, isSizeKnown } = this.#owner.report.take();
-    const news = `${isCompleted} ${isSizeKnown}`;
+    const stage = `${isCompleted} ${isSizeKnown}`;
     const { underWay } = contact;
-    // An announce that is still in flight already says everything, unless there is news since.
-    if (underWay?.news === news) return underWay.answer;
+    // An announce that is still in flight already says everything, unless the size became known or the download ended since.
+    if (underWay?.stage === stage) return underWay.answer;
     const before = underWay?.answer.catch(() => {}) ?? Promise.resolve();
     const answer = before
       .then(() => contact.account.announce(patience, signal))
@@ -110,7 +110,7 @@ export class PlainTracker implements NamedTracker {
       .finally(() => {
         if (contact.underWay?.answer === answer) contact.underWay = undefined;
       });
-    contact.underWay = { answer, news };
+    contact.underWay = { answer, stage };
     return answer;
   }
 

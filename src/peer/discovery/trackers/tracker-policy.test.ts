@@ -79,7 +79,8 @@ for (const [column, protocol] of ['http', 'udp'].entries()) {
 
     test('all contents of a silent tracker fail together, and move on', async () => {
       const network = new SimulatedTrackers();
-      const [silent, working] = [network.add('silent'), network.add('working')];
+      const silent = network.add('silent');
+      const working = network.add('working');
       const tiers = [[network.url(protocol, silent)], [network.url(protocol, working)]];
       const all = Array.from({ length: 150 }, () => announce(network, tiers, { isPrivate: true }));
       await network.clock.advance(31_000);

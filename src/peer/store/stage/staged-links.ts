@@ -47,7 +47,8 @@ export function stageTree(
   const keptFolders = delta.keptFolders();
   const settled = keptFolders.difference(withParents([...paths, ...wanted.links.keys()].map(parentOf)));
   const isFolder = (path: string) => settled.has(path) || live.seen(path)?.kind === 'folder';
-  const [folders, links] = [new Map<string, TreeFolder>(), new Map<string, string | undefined>()];
+  const folders = new Map<string, TreeFolder>();
+  const links = new Map<string, string | undefined>();
   const notCopied: NotCopied[] = [];
   for (const [path, folder] of wanted.folders) {
     const reason = isFolder(path) ? undefined : judgeNames(folder.path, allowsHidden);

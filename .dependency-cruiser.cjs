@@ -24,6 +24,7 @@ const ADDRESS = '^src/net/address\\.ts$';
 const SHELL_COMMAND = '^src/runtime/text/shell-command\\.ts$';
 /** The warnings that `status` and the pages share. */
 const WARNINGS = '^src/api/warnings/';
+const TORRENT_COMMAND = '^src/api/torrent-command\\.ts$';
 const forbid = (from, to) => ({
   name: `${from}-does-not-import-${to.join('-')}`,
   severity: 'error',
@@ -77,13 +78,13 @@ module.exports = {
       from: { path: '^web/src/' },
       to: {
         path: '^(src|sim|test|bench)/',
-        pathNot: [SCHEMAS, CONTENT, PEER_LIMITS, LACKS, VISIBLE_TEXT, SHOWN_VALUES, ADDRESS, WARNINGS],
+        pathNot: [SCHEMAS, CONTENT, PEER_LIMITS, LACKS, VISIBLE_TEXT, SHOWN_VALUES, ADDRESS, WARNINGS, TORRENT_COMMAND],
       },
     },
     {
       name: 'warnings-run-in-a-browser',
       severity: 'error',
-      from: { path: WARNINGS },
+      from: { path: [WARNINGS, TORRENT_COMMAND] },
       to: { pathNot: [WARNINGS, SCHEMAS, ADDRESS, SHELL_COMMAND, '^src/cluster/waiting-text\\.ts$'] },
     },
     {

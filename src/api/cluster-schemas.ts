@@ -10,6 +10,20 @@ export const HealthSchema = z
   .object({ status: z.literal('ok') })
   .meta({ id: 'Health', description: 'Requests that reach this instance get replies' });
 
+export const IdentitySchema = z
+  .object({
+    cluster: z.string().meta({ description: 'Name of the cluster' }),
+    clusterId: z.string().nullable().meta({
+      description: 'Differs between clusters of the same name; null until this instance belongs to a cluster',
+    }),
+    group: z
+      .string()
+      .nullable()
+      .meta({ description: 'Multicast group in which peers look for the tracker, ADDRESS:PORT' }),
+  })
+  .meta({ id: 'Identity' });
+export type Identity = z.infer<typeof IdentitySchema>;
+
 export const RoleSchema = z.enum(['master', 'slave', 'candidate', 'learner']);
 
 const CommitRuleSchema = z.enum(['majority', 'all']);
@@ -101,6 +115,10 @@ export const ClusterSchema = z
         address: z.string(),
         memberPort: hostPort,
         isNamed: z.boolean().meta({ description: 'Whether this instance was told to join it' }),
+        relation: z.enum(['successor', 'predecessor']).optional().meta({
+          description:
+            'Set if `restore` has made that cluster from this one, or this one from that one. Since release 0.8.0',
+        }),
       })
       .nullable()
       .default(null)
@@ -109,6 +127,10 @@ export const ClusterSchema = z
       .string()
       .optional()
       .meta({ description: 'Command that starts another instance and joins it to the cluster. Since release 0.6.0' }),
+    announceUrls: z.array(z.string()).optional().meta({
+      description:
+        'URLs of all members, for a torrent that survives the loss of any of them. In a private tracker, PASSKEY stands for a passkey. Since release 0.8.0',
+    }),
     featureLevel: count.default(1).meta({
       description:
         'Formats that the members may use: the highest level that all of them support. Release 0.1.0 has level 1',

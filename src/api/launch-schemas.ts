@@ -30,6 +30,15 @@ const UpSchema = z.object({
   }),
 });
 
+const ClientAddressesSchema = z.object({
+  listen: z
+    .array(z.object({ protocol: z.string(), host: z.string(), port: z.number() }))
+    .meta({ description: "The addresses of `--listen`. The machine's usual address stands for a wildcard" }),
+  publicAddresses: z.array(z.string()),
+  httpsHosts: z.array(z.string()).meta({ description: 'Names for which its certificate was valid when it started' }),
+});
+export type ClientAddresses = z.infer<typeof ClientAddressesSchema>;
+
 export const LaunchSchema = z
   .object({
     program: z.string().meta({ description: '`swarmkeeper`, or a path if the program is not on the PATH' }),
@@ -40,6 +49,7 @@ export const LaunchSchema = z
     isWindows: z.boolean(),
     manager: ManagerSchema.nullable().meta({ description: 'What runs the command; null if a user does' }),
     up: UpSchema.nullable().meta({ description: 'Null if the command is `tracker`, and not `up`' }),
+    clients: ClientAddressesSchema.optional().meta({ description: 'Where else clients reach it. Since release 0.8.0' }),
   })
   .meta({ id: 'Launch' });
 export type Launch = z.infer<typeof LaunchSchema>;

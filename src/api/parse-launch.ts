@@ -1,6 +1,6 @@
 // An instance needs this before its first request, when it has not loaded the library of the schemas. So it repeats `LaunchSchema`.
 
-import type { Launch } from './launch-schemas.ts';
+import type { ClientAddresses, Launch } from './launch-schemas.ts';
 
 /** Returns the launch in a JSON text, or null if there is none that this release understands. */
 export function parseLaunch(text: string | undefined): Launch | null {
@@ -16,6 +16,7 @@ type Check = (value: unknown) => boolean;
 
 const isText: Check = (value) => typeof value === 'string';
 const isFlag: Check = (value) => typeof value === 'boolean';
+const isNumber: Check = (value) => typeof value === 'number';
 const isTexts = listOf(isText);
 const isOptions = listOf((words) => isTexts(words) && [1, 2].includes((words as string[]).length));
 
@@ -30,7 +31,7 @@ const isLaunch = objectOf<Launch>({
     objectOf<Launch['manager']>({
       kind: isText,
       name: isText,
-      namespace: (value) => value === undefined || isText(value),
+      namespace: optional(isText),
     }),
   ),
   up: nullOr(
@@ -43,10 +44,21 @@ const isLaunch = objectOf<Launch>({
       instanceOptions: nullOr(isOptions),
     }),
   ),
+  clients: optional(
+    objectOf<ClientAddresses>({
+      listen: listOf(objectOf<ClientAddresses['listen'][number]>({ protocol: isText, host: isText, port: isNumber })),
+      publicAddresses: isTexts,
+      httpsHosts: isTexts,
+    }),
+  ),
 });
 
 function listOf(check: Check): Check {
   return (value) => Array.isArray(value) && value.every(check);
+}
+
+function optional(check: Check): Check {
+  return (value) => value === undefined || check(value);
 }
 
 function nullOr(check: Check): Check {

@@ -160,6 +160,8 @@ export interface OtherCluster {
   readonly memberPort: number;
   /** True if the operator has named that member as one of this instance's cluster. */
   readonly isNamed: boolean;
+  /** Set if a restore has made that cluster from this one (`successor`), or this one from that one. */
+  readonly relation?: 'successor' | 'predecessor' | undefined;
 }
 
 export interface ClusterStatus {

@@ -2,6 +2,7 @@ import type { ServerResponse } from 'node:http';
 import { type ClusterEvent, eventText } from '../../cluster/cluster-event.ts';
 import type { ClusterStatus } from '../../cluster/replicated-log.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
+import { announceUrlsOf } from '../announce-urls.ts';
 import { MAX_CLUSTER_MS, MAX_TIMELINE, MIN_CLUSTER_MS, SAMPLE_MS } from '../event-limits.ts';
 import type { Snapshot, TimelineEvent } from '../event-schemas.ts';
 import { EventStreams, streamText } from '../event-streams.ts';
@@ -75,7 +76,8 @@ export class InstanceEvents {
   #json(status: ClusterStatus): Cluster {
     const cluster = clusterJson(this.#members.complete(status, Date.now()), this.#members.masterSince);
     const https = this.#https?.describe();
-    return { ...cluster, joinCommand: joinCommandOf(this.#tracker), ...(https && { https }) };
+    const announceUrls = announceUrlsOf(cluster.members, this.#tracker.isPrivate);
+    return { ...cluster, announceUrls, joinCommand: joinCommandOf(this.#tracker), ...(https && { https }) };
   }
 
   #changed(status: ClusterStatus): void {

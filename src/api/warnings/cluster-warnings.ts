@@ -7,7 +7,7 @@ import { aboutCommitRule } from './commit-warnings.ts';
 import { aboutHttps } from './https-warnings.ts';
 import { howToRestart } from './launch-advice.ts';
 import { adviceForBadData, adviceForDead, adviceWithoutMajority, howToAdd, quorumOf } from './member-advice.ts';
-import { aboutOtherCluster } from './other-cluster.ts';
+import { aboutOtherCluster, aboutSuccessor } from './other-cluster.ts';
 import { command, joined, named, type Phrase, phrase, shortHash } from './phrase.ts';
 import type { ClusterWarning, KnownCluster } from './warning-types.ts';
 
@@ -19,6 +19,9 @@ export const LAGGING_ENTRIES = 1_000;
  * @param tracker how the operator reaches the instance that described the cluster, as `--tracker` takes it
  */
 export function warningsOf(cluster: KnownCluster, tracker = ownAddress(cluster)): ClusterWarning[] {
+  // All other advice would repair the old cluster.
+  const replaced = aboutSuccessor(cluster);
+  if (replaced !== undefined) return [replaced];
   return [
     ...aboutMaster(cluster, tracker),
     ...aboutOtherCluster(cluster),

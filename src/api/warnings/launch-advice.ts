@@ -10,6 +10,7 @@ import {
   memberCommand,
   newFolder,
   podCommand,
+  restartWithoutData,
   sameCommand,
 } from './launch-commands.ts';
 import { command, type Phrase, phrase } from './phrase.ts';
@@ -60,12 +61,14 @@ export function howToEmpty(member: Member, members: readonly Member[], target: M
   if (manager !== null || (up !== null && (!up.isLan || launchBeside(member, members) !== launch))) {
     return phrase`stop it, move the files *.db* out of ${data}, and start it again (${howToStart(member, members)})`;
   }
-  return phrase`stop it, and run ${joinWithoutData(member, launch, target)} on its machine`;
+  return phrase`stop the instance, and run this on its machine: ${joinWithoutData(member, launch, target)}`;
 }
 
 /** Returns how to move all instances on a member's machine to another cluster. */
 export function howToChangeCluster(member: Member, target: MemberPlace): Phrase {
-  return howToEmpty(member, [member], target);
+  const restart = member.launch && restartWithoutData(member.launch, member.id);
+  const asRoot = member.launch?.manager?.kind === 'systemd' ? ', in a shell of root' : '';
+  return restart ? phrase`run this on its machine${asRoot}: ${restart}` : howToEmpty(member, [member], target);
 }
 
 /** Returns how to make a new cluster on a member's machine from the backup FILE. */

@@ -65,9 +65,28 @@ export function commandInFolder(launch: Launch, folder: string, member?: string)
 
 /** Returns a folder that does not exist yet, where a plain `up --lan` finds it later; or else a placeholder. */
 export function newFolder({ up, isWindows }: Launch, purpose: 'joined' | 'restored', memberId: string): string {
-  // A new folder gives the instance a new ID, so the next advice names another folder.
-  const name = `${purpose}-${memberId.replace(/\W/g, '').slice(0, 8)}`;
-  return up?.home ? `${up.home}${isWindows ? '\\' : '/'}${name}` : 'NEW-FOLDER';
+  return up?.home ? `${up.home}${isWindows ? '\\' : '/'}${folderName(purpose, memberId)}` : 'NEW-FOLDER';
+}
+
+/** A new folder gives the instance a new ID, so the next advice names another folder. @param id a UUID */
+export function folderName(purpose: 'joined' | 'restored' | 'old', id: string): string {
+  return `${purpose}-${id.replace(/\W/g, '').slice(0, 8)}`;
+}
+
+/** Returns one command line that restarts a service of systemd with its databases moved into a new folder; undefined for other launches. */
+export function restartWithoutData({ manager, data, up }: Launch, memberId: string): Phrase | undefined {
+  const program = manager?.kind.startsWith('systemd') ? MANAGERS.get(manager.kind) : undefined;
+  if (!manager || !program || !isName(manager.name) || up?.instanceOptions) return undefined;
+  const line = (...words: string[]) => shellCommand(words, false);
+  const old = folderName('old', memberId);
+  const steps = [
+    line('cd', data),
+    line(...program, 'stop', manager.name),
+    line('mkdir', old),
+    `mv *.db* ${old}`,
+    line(...program, 'start', manager.name),
+  ];
+  return command(steps.join(' && '));
 }
 
 /** Returns whether a folder has a name that `newFolder` chooses. */

@@ -1,18 +1,38 @@
-// What to do about another cluster with the same name. This instance cannot know whether that one has a master: it may be the remains
-// of a cluster that this one has replaced. So the advice to join it always depends on what `status` shows there.
+// What to do about another cluster with the same name. If one was restored from the other, the old one must join the new one. Otherwise
+// this instance cannot know which one the operator needs, so the advice depends on what `status` shows there.
 
 import { authority } from '../../net/address.ts';
 import { howToChangeCluster } from './launch-advice.ts';
-import { command, type Phrase, phrase } from './phrase.ts';
+import { capitalized, command, named, type Phrase, phrase } from './phrase.ts';
 import type { ClusterWarning, KnownCluster } from './warning-types.ts';
 
 const USUAL_CLIENT_PORT = 6_969;
+
+/** Returns the only warning that an instance needs if a new cluster has replaced its own. */
+export function aboutSuccessor({ members, self, otherCluster: other }: KnownCluster): ClusterWarning | undefined {
+  const own = members.find(({ id }) => id === self);
+  if (own === undefined || other?.relation !== 'successor') return undefined;
+  const keyFile = own.launch?.up?.keyFile ?? own.launch?.options.find(([flag]) => flag === '--key-file')?.[1];
+  const giveKey = keyFile ? `copy that to ${keyFile}` : 'give it to this instance';
+  const key = other.isUnmet ? `If the new cluster has another key, first ${giveKey}. ` : '';
+  return {
+    kind: 'replaced',
+    cause: phrase`${named(own)} belongs to an old cluster, and a new one with this name runs at ${other.address}`,
+    advice: phrase`let this instance join it, unless it is only a trial. The old data is kept. ${key}${capitalized(howToChangeCluster(own, other))}`,
+  };
+}
 
 export function* aboutOtherCluster(cluster: KnownCluster): Iterable<ClusterWarning> {
   const { master, members, self, earlierCluster, otherCluster: other } = cluster;
   const own = members.find(({ id }) => id === self);
   if (own === undefined) return;
-  if (other && (other.isNamed || master === null)) {
+  if (other?.relation === 'predecessor') {
+    yield {
+      kind: 'earlier-cluster',
+      cause: phrase`another cluster with this name runs at ${other.address}; it is the old one, and keeps this one from answering by multicast`,
+      advice: phrase`run ${command('swarmkeeper status')} on that machine, which says how to join this cluster`,
+    };
+  } else if (other && (other.isNamed || master === null)) {
     const folder = own.launch ? `its data folder ${own.launch.data}` : 'its data folder';
     const cause = other.isNamed
       ? phrase`this instance was told to join the cluster at ${other.address}, but ${folder} belongs to another cluster`

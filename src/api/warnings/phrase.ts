@@ -24,6 +24,13 @@ export function joined(phrases: readonly Phrase[], separator: string): Phrase {
   return phrases.flatMap((each, i) => (i === 0 ? each : [separator, ...each]));
 }
 
+/** Returns the phrase as the beginning of a sentence. The name etcd is never written with a capital. */
+export function capitalized(parts: Phrase): Phrase {
+  const [first, ...rest] = parts;
+  if (typeof first !== 'string' || first.startsWith('etcd')) return parts;
+  return [first[0].toUpperCase() + first.slice(1), ...rest];
+}
+
 /** Returns the phrase for a terminal, with its commands in backticks. */
 export function plainText(parts: Phrase): string {
   const texts = parts.map((part) => {

@@ -18,6 +18,7 @@ export interface ClusterWarning {
     | 'releases'
     | 'earlier-cluster'
     | 'other-cluster'
+    | 'replaced'
     | 'two-instances';
   /** Set if the warning is about one dead member. */
   readonly dead?: Member;
@@ -26,4 +27,12 @@ export interface ClusterWarning {
 }
 
 /** A cluster whose members may carry additional fields. */
-export type KnownCluster<Row extends Member = Member> = Omit<Cluster, 'members'> & { readonly members: readonly Row[] };
+export type KnownCluster<Row extends Member = Member> = Omit<Cluster, 'members' | 'otherCluster'> & {
+  readonly members: readonly Row[];
+  readonly otherCluster: OtherCluster | null;
+};
+
+export type OtherCluster = NonNullable<Cluster['otherCluster']> & {
+  /** True if a command has found that cluster, but the instance has not. They may have different keys. */
+  readonly isUnmet?: boolean;
+};

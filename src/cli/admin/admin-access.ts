@@ -1,12 +1,13 @@
 import { readToken } from '../../api/access/local-token.ts';
-import { authority, isLoopback } from '../../net/address.ts';
+import { authority } from '../../net/address.ts';
 import { CommandError } from '../command-error.ts';
 import { ADMIN_TOKEN_VARIABLE, adminToken } from '../options/access-tokens.ts';
 import { instanceSettings } from '../options/configuration.ts';
 import { expandHome } from '../options/home-paths.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
-import { trackerClientCommand, trackerToAsk } from '../tracker-client/client-options.ts';
+import { trackerClientCommand, trackerToChange } from '../tracker-client/client-options.ts';
+import { mayBeHere } from '../tracker-client/local-instance.ts';
 import { warnOfClearText } from './clear-text.ts';
 
 /** Error codes of an instance that refuses changes by this user. */
@@ -36,14 +37,14 @@ export class AdminAccess {
 
   /**
    * Finds the instance to ask.
-   * @throws {CommandError} as `trackerToAsk` and `adminToken`; NOT_NAMED if a stranger might receive the token
+   * @throws {CommandError} as `trackerToChange` and `adminToken`; NOT_NAMED if a stranger might receive the token
    */
   static async open({ adminTokenFile, ...options }: AdminOptions): Promise<AdminAccess> {
     const token = await adminToken(adminTokenFile);
-    const tracker = await trackerToAsk(options);
+    const tracker = await trackerToChange(options);
     const requireNamed = () => {
       // Anyone on the network can answer a multicast request and would receive the token.
-      if (options.tracker !== undefined || isLoopback(tracker.host)) return;
+      if (options.tracker !== undefined || mayBeHere(tracker.host)) return;
       const at = authority(tracker.host, tracker.port);
       throw new CommandError(
         'NOT_NAMED',

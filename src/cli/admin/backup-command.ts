@@ -15,7 +15,10 @@ export function backupCommand() {
     .description('Save all data of a running cluster in one file, for `swarmkeeper restore`')
     .argument('<file>', 'New file; an existing one is never replaced')
     .option('--json', 'Print one JSON object')
-    .addHelpText('after', '\nExample:\n  swarmkeeper backup films.backup --tracker 127.0.0.1:6969')
+    .addHelpText(
+      'after',
+      '\nExample:\n  swarmkeeper backup films.backup\n  swarmkeeper backup films.backup --tracker 192.0.2.1 --admin-token-file admin.token',
+    )
     .action(async (file, { json, ...options }) => {
       checkNewFile(file);
       const { readBackupHeader, verifyBackup } = await import('../../tracker/db-manager/backup/read-backup.ts');

@@ -1,30 +1,49 @@
 import type { Https } from '../../api/cluster-schemas.ts';
-import { type Cluster, ClusterSchema } from '../../api/schemas.ts';
+import { ClusterSchema } from '../../api/schemas.ts';
+import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
 import { failuresText, utcMinute } from '../../api/warnings/https-warnings.ts';
+import type { KnownCluster } from '../../api/warnings/warning-types.ts';
 import { authority } from '../../net/address.ts';
 import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 import { printJson, printLine } from '../terminal/output.ts';
+import { announceLines } from '../tracker-client/announce-lines.ts';
 import { askApi } from '../tracker-client/api-client.ts';
-import { clusterLines, clusterWarnings } from '../tracker-client/cluster-lines.ts';
+import { clusterLines, warningText } from '../tracker-client/cluster-lines.ts';
+import { mayBeHere } from '../tracker-client/local-instance.ts';
+import { areNamesakes, findSuccessor } from '../tracker-client/new-cluster.ts';
+import { warningLines } from '../tracker-client/warning-lines.ts';
 import { pastEvents } from './cluster-events.ts';
 import { adviceLines, stallAdvice } from './stall-advice.ts';
 import { lastMasterChange, type MasterChange, whyLines } from './why-master.ts';
 
-/** Prints the cluster's part of `status`. @param more further fields of the JSON object */
+interface ShowOptions {
+  readonly tracker?: TrackerAddress | undefined;
+  readonly why?: boolean;
+  readonly json?: boolean;
+}
+
+/**
+ * Prints the cluster's part of `status`.
+ * @param found the instance that the user has named, or that has answered the search
+ * @param local an instance on this machine, if the search has found one elsewhere
+ * @param more further fields of the JSON object
+ */
 export async function printCluster(
-  { why, json }: { readonly why?: boolean; readonly json?: boolean },
-  tracker: TrackerAddress,
+  { tracker: named, why, json }: ShowOptions,
+  found: TrackerAddress,
+  local: TrackerAddress | undefined,
   more: object = {},
 ): Promise<void> {
-  const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
-  const warnings = clusterWarnings(cluster, formatTracker(tracker));
+  const { tracker, cluster, isOwn } =
+    (local && (await strayInstance(local, found))) ?? (await describe(found, named !== undefined));
+  const warnings = warningsOf(cluster, formatTracker(tracker));
   const events = why ? await pastEvents(tracker) : [];
   const change = lastMasterChange(events);
   const stalls = stallAdvice(events, Date.now());
   if (json) {
     printJson({
       ...cluster,
-      warnings,
+      warnings: warnings.map(warningText),
       ...(why && { why: change ? change.steps : [], stalls: stalls ?? null }),
       ...more,
     });
@@ -32,10 +51,37 @@ export async function printCluster(
   }
   for (const line of clusterLines(cluster)) printLine(line);
   if (cluster.https) for (const line of httpsLines(cluster.https)) printLine(line);
+  const { announceUrls } = cluster;
+  const isReplaced = warnings.some(({ kind }) => kind === 'replaced');
+  if (announceUrls && !isReplaced) for (const line of ['', ...announceLines(announceUrls)]) printLine(line);
   if (warnings.length > 0) printLine();
-  for (const warning of warnings) printLine(`warning: ${warning}`);
+  // The command is for this machine only if the instance runs here.
+  const lines = warnings.flatMap((each) => (isOwn ? warningLines(each) : [`warning: ${warningText(each)}`]));
+  for (const line of lines) printLine(line);
   if (why) for (const line of explanation(cluster, change)) printLine(line);
   if (stalls) for (const line of ['', ...adviceLines(stalls)]) printLine(line);
+}
+
+interface Described {
+  readonly tracker: TrackerAddress;
+  readonly cluster: KnownCluster;
+  /** Whether the instance runs on this machine, and the user has not named it. */
+  readonly isOwn: boolean;
+}
+
+async function describe(tracker: TrackerAddress, isNamed: boolean, found?: TrackerAddress): Promise<Described> {
+  const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
+  const isOwn = !isNamed && mayBeHere(tracker.host);
+  const successor = isOwn ? await findSuccessor(cluster, tracker, found) : undefined;
+  return { tracker, cluster: { ...cluster, otherCluster: successor ?? cluster.otherCluster }, isOwn };
+}
+
+/** Describes this machine's instance if a new cluster has replaced its own, or if the master that answers is of another one. */
+async function strayInstance(local: TrackerAddress, found: TrackerAddress): Promise<Described | undefined> {
+  // The master's reply is still worth showing.
+  const own = await describe(local, false, found).catch(() => undefined);
+  const isReplaced = own?.cluster.otherCluster?.relation === 'successor';
+  return isReplaced || (await areNamesakes(local, found)) ? own : undefined;
 }
 
 function httpsLines(https: Https): string[] {
@@ -43,7 +89,7 @@ function httpsLines(https: Https): string[] {
   return https.failedHandshakes === 0 ? lines : [...lines, failuresText(https)];
 }
 
-function explanation({ self, members }: Cluster, change: MasterChange | undefined): string[] {
+function explanation({ self, members }: KnownCluster, change: MasterChange | undefined): string[] {
   if (change === undefined) return ['', 'This instance has not known a master since it started.'];
   const lines = ['', 'The last change of the master:', ...whyLines(change)];
   const master = members.find(({ id }) => id === change.master.member?.id);

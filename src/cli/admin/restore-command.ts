@@ -1,6 +1,8 @@
+import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Command } from '@commander-js/extra-typings';
+import { folderName } from '../../api/warnings/launch-commands.ts';
 import { localTime } from '../../runtime/text/local-time.ts';
 import { folderOfTracker } from '../instance/instance-folders.ts';
 import { dataFolderOf } from '../instance/instance-options.ts';
@@ -21,19 +23,24 @@ export function restoreCommand() {
     )
     .option(
       '--data <folder>',
-      'Data folder to create; it must be missing or empty (default: that of the tracker in --config, or ~/.local/share/swarmkeeper/CLUSTER)',
+      'Data folder to create; it must be missing or empty (default: that of the tracker in --config, or ~/.local/share/swarmkeeper/CLUSTER, or a new folder in there if that is taken)',
     )
     .option('--json', 'Print one JSON object')
-    .addHelpText('after', '\nExample:\n  swarmkeeper restore films.backup --data /srv/films')
+    .addHelpText(
+      'after',
+      '\nExample:\n  swarmkeeper restore films.backup\n  swarmkeeper restore films.backup --data /srv/films',
+    )
     .action(async (file, { cluster: name, data, json }, command) => {
       const { readBackupHeader } = await import('../../tracker/db-manager/backup/read-backup.ts');
-      const { restoreBackup } = await import('../../tracker/db-manager/backup/restore-backup.ts');
+      const { obstacleIn, restoreBackup } = await import('../../tracker/db-manager/backup/restore-backup.ts');
       const { header } = await readBackupHeader(file);
       const instance = await instanceSettings(command.getOptionValue('config') as string | undefined);
       // An instance accepts only a folder of its own cluster, and has the default name if its table gives none.
       const cluster = name ?? (instance === undefined ? header.cluster : INSTANCE_FLAGS['--cluster <name>'].default);
       const named = dataFolderOf({ ...(data !== undefined && { data }), cluster });
-      const folder = data === undefined && instance?.command === 'tracker' ? folderOfTracker(named) : named;
+      const usual = data === undefined && instance?.command === 'tracker' ? folderOfTracker(named) : named;
+      const isTaken = data === undefined && obstacleIn(usual) !== undefined;
+      const folder = isTaken ? join(named, folderName('restored', randomUUID())) : usual;
       await restoreBackup(file, { folder, cluster });
       if (instance !== undefined) for (const warning of warningsOf(instance, data)) printError(`warning: ${warning}`);
       if (json) {
@@ -43,6 +50,8 @@ export function restoreCommand() {
       printLine(
         `${folder} has the data of the cluster ${header.cluster} as of ${localTime(Date.parse(header.createdAt))}.`,
       );
+      if (isTaken)
+        printLine(`The earlier data in ${usual} stays as it is. Stop the old cluster before you start the new one.`);
       if (cluster !== header.cluster) printLine(`The new cluster is called ${cluster}.`);
       const owner = otherOwner(folder);
       if (owner !== undefined) {

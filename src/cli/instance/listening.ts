@@ -26,7 +26,7 @@ export function printWelcome({ tracker, cluster, name, dataDir, certificate, opt
   if (awaited > 0) printLine(`The instance is ${waitingText(awaited)}, or for a running cluster to join.`);
   printLine();
   printLine('Tracker addresses for your torrents:');
-  for (const host of tracker.clientHosts) printLine(`  ${announceUrls(host, tracker.clientPort)}`);
+  for (const host of tracker.clientHosts) printLine(`  ${announceUrls(host, tracker.clientPort).join('  or  ')}`);
   const more = (options.listen ?? []).filter(
     ({ host, port }) => port !== tracker.clientPort || !tracker.clientHosts.includes(host),
   );
@@ -64,7 +64,7 @@ export function pagesUrl(host: string, port: number, path = '/'): string {
   return pagesAddress(`http://${authority(host, port)}${path}`);
 }
 
-export function announceUrls(host: string, port: number): string {
+export function announceUrls(host: string, port: number): string[] {
   const at = authority(host, port);
-  return `udp://${at}/announce  or  http://${at}/announce`;
+  return [`udp://${at}/announce`, `http://${at}/announce`];
 }

@@ -14,6 +14,7 @@ import { defaultHttpsThreads, defaultServeThreads } from '../../tracker/threads/
 import { NO_ORIGIN } from '../options/websocket-origins.ts';
 import type { CheckedFiles } from './checked-options.ts';
 import { hostsOf, instanceNameOf, type SingleInstanceOptions, sharedFlagsOf } from './instance-options.ts';
+import { clientAddresses } from './launch/client-addresses.ts';
 import { launchOfInstance } from './launch/instance-launch.ts';
 
 /** What a starting instance has found out beside its options. */
@@ -46,7 +47,7 @@ export function resolveConfiguration(
       cluster,
       name: instanceNameOf(options),
       folder,
-      launch: launchOfInstance(command, { cluster, data: folder }),
+      launch: launchOfInstance(command, { cluster, data: folder }, clientAddresses(options, files.certificate)),
       network: files.network,
       etcd: files.etcd,
       expect: options.expect,

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Launch } from '../../api/launch-schemas.ts';
-import { aboutOtherCluster } from '../../api/warnings/other-cluster.ts';
-import { plainText } from '../../api/warnings/phrase.ts';
+import { aboutOtherCluster, aboutSuccessor } from '../../api/warnings/other-cluster.ts';
 import { isLoopback } from '../../net/address.ts';
 import { readableLogLine } from '../../runtime/logger.ts';
 import type { MulticastGroup } from '../../tracker/base/listen-address.ts';
@@ -13,10 +12,14 @@ import { stopSignal } from '../stop-signal.ts';
 import { formatCommand } from '../terminal/format-command.ts';
 import { LiveView } from '../terminal/live-view.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
+import { announceLines } from '../tracker-client/announce-lines.ts';
+import { warningText } from '../tracker-client/cluster-lines.ts';
+import { warningLines } from '../tracker-client/warning-lines.ts';
 import { type ClusterView, ClusterWatch } from './cluster-watch.ts';
 import { InstanceProcess } from './instance-process.ts';
 import { type Invitation, invitationLines, joiningCommand } from './lan-cluster.ts';
 import { announceUrls, pagesUrl } from './listening.ts';
+import { SuccessorWatch } from './successor-watch.ts';
 import { viewLines } from './view-lines.ts';
 
 export interface ClusterPlan {
@@ -74,7 +77,10 @@ class ClusterRun {
   #seen: ClusterView | undefined;
   #master: string | null = null;
   #stopping = false;
+  /** Undefined without --lan, and until the instances run. */
+  #successors: SuccessorWatch | undefined;
   #hasToldOtherCluster = false;
+  #toldUrls: readonly string[] = [];
   /** Ends that were already reported while other instances were running. */
   readonly #reported = new Set<ChildEnd>();
 
@@ -105,6 +111,10 @@ class ClusterRun {
     this.#launchInstances(peerPages === undefined ? [] : ['--peer-pages', new URL('/', peerPages).href]);
     await Promise.all(this.#instances.map((instance) => this.#start(instance)));
     this.#welcome();
+    const { invitation, cluster, group } = this.#plan;
+    const [{ hosts, clientPort }] = this.#instances.map((each) => each.listening!);
+    if (invitation)
+      this.#successors = new SuccessorWatch({ host: hosts[0], port: clientPort }, { name: cluster, group });
     void this.#watchPeer();
     const ends = this.#instances.map(async (instance) => {
       const end = await instance.ended;
@@ -163,10 +173,12 @@ class ClusterRun {
   async #keepWatching(): Promise<void> {
     let warnAtMs = this.#plan.joins.length > 0 ? performance.now() + JOINING_MS : Number.POSITIVE_INFINITY;
     while (!this.#stopping) {
-      const view = await this.#watch.look();
+      const seen = await this.#watch.look();
+      const view = seen && (this.#successors?.complete(seen) ?? seen);
       if (this.#stopping) return;
       this.#tellMaster(view);
       if (view !== undefined) this.#tellOtherCluster(view);
+      if (view !== undefined) this.#tellUrls(view);
       if (view !== undefined && performance.now() > warnAtMs) {
         warnAtMs = Number.POSITIVE_INFINITY;
         if (!view.members.some(({ voter }) => voter)) this.#tellNotJoined();
@@ -185,12 +197,22 @@ class ClusterRun {
 
   /** The live view shows all warnings anyway. */
   #tellOtherCluster(view: ClusterView): void {
-    if (this.#view !== undefined || this.#hasToldOtherCluster || !view.otherCluster?.isNamed) return;
+    if (this.#view !== undefined || this.#hasToldOtherCluster) return;
+    const replaced = aboutSuccessor(view);
+    const [named] = view.otherCluster?.isNamed && this.#successors?.hasLooked ? aboutOtherCluster(view) : [];
+    const warning = replaced ?? named;
+    if (warning === undefined) return;
     this.#hasToldOtherCluster = true;
-    for (const { cause, advice } of aboutOtherCluster(view)) {
-      const message = `${plainText(cause)}: ${plainText(advice)}`;
-      this.#tell({ event: 'not-joined', message }, `Cannot join: ${message}`);
-    }
+    const message = warningText(warning);
+    this.#tell({ event: 'not-joined', message }, ...(replaced ? warningLines(replaced) : [`Cannot join: ${message}`]));
+  }
+
+  /** Prints the URLs of the whole cluster when they change, unless the welcome has already named them all. */
+  #tellUrls({ announceUrls = [], master, otherCluster }: ClusterView): void {
+    if (this.#plan.json || master === null || otherCluster?.relation === 'successor') return;
+    if (announceUrls.every((url) => this.#toldUrls.includes(url))) return;
+    this.#toldUrls = announceUrls;
+    this.#print(['', ...announceLines(announceUrls), '']);
   }
 
   #deadInstances(view: ClusterView | undefined) {
@@ -230,10 +252,16 @@ class ClusterRun {
     );
   }
 
-  #tell(event: object, line: string): void {
+  #tell(event: object, ...lines: string[]): void {
     if (this.#plan.json) printJson(event);
-    else if (this.#view) this.#view.print(line);
-    else printLine(line);
+    else this.#print(lines);
+  }
+
+  #print(lines: readonly string[]): void {
+    for (const line of lines) {
+      if (this.#view) this.#view.print(line);
+      else printLine(line);
+    }
   }
 
   #log(name: string, line: string): void {
@@ -274,7 +302,9 @@ class ClusterRun {
     if (peerPages !== undefined) printLine(`Share and download: ${peerPages}`);
     printLine(`Data:               ${data}`);
     printLine('Tracker addresses for your torrents:');
-    for (const each of listening) printLine(`  ${announceUrls(each.hosts[0], each.clientPort)}`);
+    const urls = listening.map((each) => announceUrls(each.hosts[0], each.clientPort));
+    for (const pair of urls) printLine(`  ${pair.join('  or  ')}`);
+    this.#toldUrls = urls.flat();
     printLine(`  udp://${formatGroup(group)}/announce  (for clients that support multicast)`);
     printLine();
     if (hosts.every(isLoopback)) {

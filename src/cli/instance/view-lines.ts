@@ -1,6 +1,7 @@
 import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
 import type { Column } from '../terminal/table.ts';
-import { clusterLines, warningText } from '../tracker-client/cluster-lines.ts';
+import { clusterLines } from '../tracker-client/cluster-lines.ts';
+import { warningLines } from '../tracker-client/warning-lines.ts';
 import type { ClusterView, MemberRow } from './cluster-watch.ts';
 
 /** An instance that has ended, and the command line that restarts it. */
@@ -27,7 +28,7 @@ export function viewLines(
     ...clusterLines(now, [PID_COLUMN]),
     '',
     `contents ${now.contents}  peers ${now.peers} (${now.seeders} complete)  announces ${now.announces} (${perSecond} per second)`,
-    ...warnings.map((warning) => `warning: ${warningText(warning)}`),
+    ...warnings.flatMap(warningLines),
     ...deadLines,
   ];
 }

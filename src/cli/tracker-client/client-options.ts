@@ -12,6 +12,7 @@ import {
   trackerHost,
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
+import { printError } from '../terminal/output.ts';
 
 /** These commands need only the API. The others speak the tracker protocol by UDP, so they cannot use HTTPS. */
 const API_COMMANDS: ReadonlySet<string> = new Set<CommandName>([
@@ -56,6 +57,8 @@ export function trackerClientCommand(name: string) {
 /** The parsed options of every command that talks to a tracker. */
 export type TrackerClientOptions = OptionsOf<typeof trackerClientCommand>;
 
+type SearchOptions = TrackerClientOptions & { readonly config?: string };
+
 /** Returns where to look for the cluster, and what the user chose. */
 export function clusterChoice({ group, cluster, interface: interfaces }: TrackerClientOptions) {
   // A --group that the user typed is another object, even if it names the default group.
@@ -64,10 +67,10 @@ export function clusterChoice({ group, cluster, interface: interfaces }: Tracker
 
 /** Returns the instance given by `--tracker`, or else the one that answers, or else one on this machine. @throws as `findTracker` */
 export async function trackerToAsk(
-  options: TrackerClientOptions & { readonly config?: string },
+  options: SearchOptions,
   { isBrief }: { readonly isBrief?: boolean } = {},
 ): Promise<TrackerAddress> {
-  const { tracker, group, config } = options;
+  const { tracker, group } = options;
   if (tracker) return tracker;
   // Loaded here, because most commands that have these options search in their own way.
   const { findTracker } = await import('./find-tracker.ts');
@@ -76,9 +79,40 @@ export async function trackerToAsk(
     return await findTracker({ ...clusterChoice(options), memory, isBrief });
   } catch (error) {
     if ((error as { code?: string }).code !== 'NO_TRACKER') throw error;
-    const { localInstance } = await import('./local-instance.ts');
-    const local = await localInstance({ ...clusterChoice(options), config });
+    const local = await instanceOfThisMachine(options);
     if (local === undefined) throw error;
     return local;
   }
+}
+
+/**
+ * Like `trackerToAsk`, but prefers an instance on this machine to a master elsewhere. Every instance passes changes on to its master,
+ * and accepts them from its own machine without an admin token.
+ */
+export async function trackerToChange(options: SearchOptions): Promise<TrackerAddress> {
+  const found = await trackerToAsk(options);
+  const local = await instanceBeside(found, options);
+  if (local === undefined) return found;
+  const { areNamesakes } = await import('./new-cluster.ts');
+  if (await areNamesakes(local, found)) {
+    printError(
+      `warning: using this machine's instance, although another cluster with its name runs at ${found.host}; see \`swarmkeeper status\``,
+    );
+  }
+  return local;
+}
+
+/** Returns an instance on this machine, if a search has found one on another machine. */
+export async function instanceBeside(
+  found: TrackerAddress,
+  options: SearchOptions,
+): Promise<TrackerAddress | undefined> {
+  if (options.tracker) return undefined;
+  const { mayBeHere } = await import('./local-instance.ts');
+  return mayBeHere(found.host) ? undefined : await instanceOfThisMachine(options);
+}
+
+async function instanceOfThisMachine(options: SearchOptions): Promise<TrackerAddress | undefined> {
+  const { localInstance } = await import('./local-instance.ts');
+  return await localInstance({ ...clusterChoice(options), config: options.config });
 }

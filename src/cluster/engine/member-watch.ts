@@ -101,6 +101,7 @@ export class MemberWatch {
         this.#options.onConnected(peer);
         this.contacts.connected(peer);
         this.profiles.connected(peer);
+        this.#others.left(peer.host, peer.port);
         this.meet();
       },
       disconnected: (peer, reason) => this.#disconnected(peer, reason),
@@ -114,8 +115,7 @@ export class MemberWatch {
       foreign: (cluster, host, port) => {
         this.#others.met(cluster, host, port);
         this.#options.onChange();
-        const advice =
-          'they never merge, and only the older one answers by multicast; `swarmkeeper status --tracker HOST:PORT` with an instance of each says what to do';
+        const advice = 'they never merge; `swarmkeeper status` on a machine of each says what to do';
         this.#options.logger.warn(`another cluster with this name runs at ${host} (${cluster}): ${advice}`);
       },
     });
@@ -141,11 +141,9 @@ export class MemberWatch {
     return this.#others.earlierThan(own);
   }
 
-  /** Returns another cluster with the same name, preferably one that the operator has named; undefined if none is in reach. */
-  otherCluster(): OtherCluster | undefined {
-    const named = this.#options.transport.foreignMember;
-    const other = named ?? this.#others.latest();
-    return other && { address: other.host, memberPort: other.port, isNamed: named !== undefined };
+  /** Returns another cluster with the same name; undefined if none is in reach. */
+  otherCluster(own: ClusterId | undefined): OtherCluster | undefined {
+    return this.#others.describe(own, this.#options.transport.foreignMember);
   }
 
   /** Brings the profiles of the members up to date, and looks for an instance that is in the wrong cluster. Call it before each status. */

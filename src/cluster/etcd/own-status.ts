@@ -68,7 +68,7 @@ export class OwnStatus {
       master: this.#isCutOff ? null : (mastership.master ?? null),
       byOrder: mastership.isByOrder,
       earlierCluster: members.earlierCluster(identity.clusterUuid),
-      otherCluster: members.otherCluster(),
+      otherCluster: members.otherCluster(identity.clusterUuid),
       featureLevel: roster.level,
       supportedLevel: level,
       problems: health.own,

@@ -86,7 +86,7 @@ export class OwnStatus {
       master: core?.master ?? null,
       byOrder: core?.byOrder ?? false,
       earlierCluster: id === undefined ? undefined : members.earlierCluster(id),
-      otherCluster: members.otherCluster(),
+      otherCluster: members.otherCluster(id),
       featureLevel: core?.level ?? FIRST_LEVEL,
       supportedLevel: levels.supported,
       problems: health.own,

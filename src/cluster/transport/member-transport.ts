@@ -70,7 +70,7 @@ export interface MemberTransport {
    */
   mayJoin?(cluster: ClusterId): boolean;
   /** A member that the operator has named, but that belongs to another cluster than this instance. */
-  readonly foreignMember?: Pick<Peer, 'host' | 'port'> | undefined;
+  readonly foreignMember?: Pick<Peer, 'cluster' | 'host' | 'port'> | undefined;
   /**
    * Says goodbye and releases everything. This run never speaks again, so stop answering clients first. Can be called
    * twice. Resolves when the peers have been told, or after a bounded time.

@@ -279,6 +279,7 @@ export class TrackerInstance implements Tracker {
     const { Backups } = await import('../db-manager/backup/backups.ts');
     this.#backups ??= new Backups({
       cluster: configuration.member.cluster,
+      clusterId: () => client.status.clusterId,
       dataDir: configuration.member.folder,
       database,
       readBarrier: () => serve.readBarrier(),

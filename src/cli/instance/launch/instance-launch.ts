@@ -1,15 +1,19 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import type { Launch } from '../../../api/launch-schemas.ts';
+import type { ClientAddresses, Launch } from '../../../api/launch-schemas.ts';
 import { ownInvocation } from '../../options/invocation.ts';
 import { LAUNCH_VARIABLE, ownLaunch } from './own-launch.ts';
 
 /** Returns how the instance in this process was started, as JSON. If `up` runs it, that is the command of `up`. */
-export function launchOfInstance(command: CommandUnknownOpts, place: Pick<Launch, 'cluster' | 'data'>): string {
+export function launchOfInstance(
+  command: CommandUnknownOpts,
+  place: Pick<Launch, 'cluster' | 'data'>,
+  clients: ClientAddresses,
+): string {
   const own = ownLaunch(ownInvocation(command), place);
   const told = process.env[LAUNCH_VARIABLE];
-  if (told === undefined) return JSON.stringify(own);
+  if (told === undefined) return JSON.stringify({ ...own, clients } satisfies Launch);
   const parent = JSON.parse(told) as Launch;
   // Only this process knows its own options in that form.
   const up = parent.up && { ...parent.up, instanceOptions: parent.up.instanceOptions && own.options };
-  return JSON.stringify({ ...parent, data: own.data, up } satisfies Launch);
+  return JSON.stringify({ ...parent, data: own.data, up, clients } satisfies Launch);
 }

@@ -22,6 +22,7 @@ export class BackupRunningError extends CodedError<'BACKUP_RUNNING'> {
 
 export interface BackupsOptions {
   readonly cluster: string;
+  readonly clusterId: () => string | undefined;
   readonly dataDir: string;
   readonly database: DbManager;
   /**
@@ -69,6 +70,7 @@ export class Backups {
         format: 'swarmkeeper-backup',
         version: BACKUP_VERSION,
         cluster,
+        clusterId: this.#options.clusterId(),
         createdAt: new Date().toISOString(),
         program: programVersion(),
         appliedIndex,

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { foundAlone } from '../../../cluster/raft/found-alone.ts';
@@ -40,7 +40,7 @@ export async function restoreBackup(path: string, { folder, cluster }: RestoreOp
     const copy = join(building, 'backup.db');
     await unpackFile(path, (await stat(path)).size, copy, headBytes);
     restoreTables(join(building, TABLES_FILE), copy, header);
-    foundAlone(building, cluster ?? header.cluster, header.appliedIndex);
+    foundAlone(building, cluster ?? header.cluster, header.appliedIndex, header.clusterId);
     // In this order, an interruption leaves a folder that an instance refuses. It never starts with only a part of the data.
     for (const name of FILES) await renamePatiently(join(building, name), join(folder, name));
     rmSync(building, { recursive: true });
@@ -61,19 +61,23 @@ const MIN_AGE_MS = 1_000;
 /** After this long, all peers of a backup count as gone anyway. The clock of one of the machines may be wrong. */
 const MAX_AGE_MS = 30 * 24 * 3_600_000;
 
-/** Makes sure that the folder exists and holds nothing. @returns true if it did not exist */
-function claim(folder: string): boolean {
-  let names: readonly string[] | undefined;
+/** Returns the name of something that keeps a restore from using the folder; undefined if the folder is missing or empty. */
+export function obstacleIn(folder: string): string | undefined {
   try {
-    names = readdirSync(folder);
+    return readdirSync(folder).find((name) => name !== LOST_AND_FOUND);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    return undefined;
   }
-  if (names === undefined) {
+}
+
+/** Makes sure that the folder exists and holds nothing. @returns true if it did not exist */
+function claim(folder: string): boolean {
+  const found = obstacleIn(folder);
+  if (!existsSync(folder)) {
     makeFolder(folder, PRIVATE_FOLDER);
     return true;
   }
-  const found = names.find((name) => name !== LOST_AND_FOUND);
   if (found === undefined) return false;
   throw new BackupError(
     'NOT_EMPTY',

@@ -23,7 +23,7 @@ export function healthOf(cluster: Cluster): ClusterHealth {
   const quorum = quorumOf(cluster);
   const warnings = warningsOf(cluster);
   return {
-    state: stateOf(warnings),
+    state: stateOf(warnings, votersAlive >= quorum),
     voters: voters.length,
     votersAlive,
     quorum,
@@ -49,9 +49,10 @@ export function differs(member: Member, master: Member): boolean {
   return member.appliedIndex === master.appliedIndex && member.stateHash !== master.stateHash;
 }
 
-function stateOf(warnings: readonly ClusterWarning[]): ClusterHealth['state'] {
+function stateOf(warnings: readonly ClusterWarning[], hasMajority: boolean): ClusterHealth['state'] {
   const [first] = warnings;
   if (first === undefined) return 'healthy';
   if (first.kind === 'no-quorum' || first.kind === 'founding' || first.kind === 'joining') return 'no-quorum';
+  if (first.kind === 'replaced' && !hasMajority) return 'no-quorum';
   return first.kind === 'election' ? 'electing' : 'degraded';
 }

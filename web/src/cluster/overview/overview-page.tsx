@@ -6,6 +6,7 @@ import { Name, RelativeTime } from '../../components/text.tsx';
 import { formatCompact, formatCount } from '../../formatting/numbers.ts';
 import { cluster, connection, localTime, masterSample, ownSamples, samples } from '../../live/cluster-live.ts';
 import { PeerPagesButton } from '../peer-pages.tsx';
+import { AnnounceUrls } from './announce-urls.tsx';
 import { commitRuleText, healthOf } from './cluster-health.ts';
 import { ClusterTimeLine } from './cluster-time-line.tsx';
 import { FirstSteps } from './first-steps.tsx';
@@ -39,6 +40,7 @@ export function OverviewPage() {
       <Card title="Members" note={<QuorumNote />} flush>
         <MembersTable />
       </Card>
+      <AnnounceUrls />
       <div class="overview-columns">
         <Card title="History" flush>
           <ClusterTimeLine />

@@ -1,4 +1,4 @@
-import type { Phrase } from '../../../../src/api/warnings/phrase.ts';
+import { capitalized, type Phrase } from '../../../../src/api/warnings/phrase.ts';
 import type { Tone } from '../../components/badge.tsx';
 import { Banner } from '../../components/banner.tsx';
 import { Name } from '../../components/text.tsx';
@@ -26,15 +26,10 @@ export function Warning({ tone = 'warning', cause, advice }: { tone?: Tone; caus
 function Sentence({ parts }: { parts: Phrase }) {
   return (
     <span class="inline-name">
-      {parts.map((part, i) => {
-        if (typeof part === 'string') return i === 0 ? capitalized(part) : part;
+      {capitalized(parts).map((part, i) => {
+        if (typeof part === 'string') return part;
         return 'name' in part ? <Name key={i} value={part.name} /> : <CommandWords key={i} text={part.command} />;
       })}
     </span>
   );
-}
-
-/** The name etcd is never written with a capital. */
-function capitalized(text: string): string {
-  return text.startsWith('etcd') ? text : text[0].toUpperCase() + text.slice(1);
 }

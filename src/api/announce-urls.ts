@@ -1,0 +1,57 @@
+// The announce URLs of a whole cluster. Each member contributes its own, so a torrent with all of them survives the loss of any machine.
+
+import { authority, familyOf, isLoopback } from '../net/address.ts';
+import { addressKind } from '../net/address-kind.ts';
+import { compareNames } from '../runtime/text/name-order.ts';
+import type { Member } from './schemas.ts';
+import { PASSKEY } from './torrent-command.ts';
+
+type Scheme = 'udp' | 'http' | 'https';
+
+interface Endpoint {
+  readonly scheme: Scheme;
+  readonly host: string;
+  readonly port: number;
+}
+
+type Announcing = Pick<Member, 'name' | 'address' | 'clientPort' | 'launch'>;
+
+/** Returns the URLs for a torrent, in the order in which clients should try them. Dead members count, since they may return. */
+export function announceUrlsOf(members: readonly Announcing[], isPrivate: boolean): string[] {
+  const known = members.filter(({ address, clientPort }) => address !== '' && clientPort !== 0);
+  const all = known.toSorted((a, b) => compareNames(a.name, b.name)).flatMap(endpointsOf);
+  const reachable = preferring(all, ({ host }) => host !== 'localhost' && !isLoopback(host));
+  const chosen = isPrivate ? forPasskeys(reachable) : reachable;
+  const path = isPrivate ? `/${PASSKEY}/announce` : '/announce';
+  return [...new Set(chosen.map(({ scheme, host, port }) => `${scheme}://${authority(host, port)}${path}`))];
+}
+
+function endpointsOf({ address, clientPort: port, launch }: Announcing): Endpoint[] {
+  const { listen = [], publicAddresses = [], httpsHosts = [] } = launch?.clients ?? {};
+  const own: Endpoint[] = [
+    { scheme: 'udp', host: address, port },
+    { scheme: 'http', host: address, port },
+    ...listen.map(
+      ({ protocol, host, port }): Endpoint => ({ scheme: protocol === 'udp' ? 'udp' : 'http', host, port }),
+    ),
+  ];
+  const behindRouter = preferring(own, ({ host }) => !isLoopback(host)).filter(
+    ({ host }) => addressKind(host) !== 'public',
+  );
+  const forwarded = publicAddresses.flatMap((host) =>
+    behindRouter.filter((each) => familyOf(each.host) === familyOf(host)).map((each) => ({ ...each, host })),
+  );
+  return [...forwarded, ...own, ...httpsHosts.map((host): Endpoint => ({ scheme: 'https', host, port }))];
+}
+
+/** Every request contains the passkey, so it should be encrypted. Some clients send no path by UDP. */
+function forPasskeys(endpoints: readonly Endpoint[]): readonly Endpoint[] {
+  const web = endpoints.filter(({ scheme }) => scheme !== 'udp');
+  return preferring(web, ({ scheme }) => scheme === 'https');
+}
+
+/** Returns the good endpoints, or all if none is good. */
+function preferring(endpoints: readonly Endpoint[], isGood: (each: Endpoint) => boolean): readonly Endpoint[] {
+  const good = endpoints.filter(isGood);
+  return good.length > 0 ? good : endpoints;
+}

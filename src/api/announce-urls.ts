@@ -6,24 +6,30 @@ import { compareNames } from '../runtime/text/name-order.ts';
 import type { Member } from './schemas.ts';
 import { PASSKEY } from './torrent-command.ts';
 
-type Scheme = 'udp' | 'http' | 'https';
+/** Clients give up on a silent tracker soonest by UDP, so they should try all machines that way first (bench/README.md). */
+const SCHEMES = ['udp', 'http', 'https'] as const;
 
 interface Endpoint {
-  readonly scheme: Scheme;
+  readonly scheme: (typeof SCHEMES)[number];
   readonly host: string;
   readonly port: number;
+  /** Whether the host is a router that forwards the port. */
+  readonly isForwarded?: boolean;
 }
 
-type Announcing = Pick<Member, 'name' | 'address' | 'clientPort' | 'launch'>;
+type Announcing = Pick<Member, 'address' | 'clientPort' | 'launch'>;
 
 /** Returns the URLs for a torrent, in the order in which clients should try them. Dead members count, since they may return. */
 export function announceUrlsOf(members: readonly Announcing[], isPrivate: boolean): string[] {
   const known = members.filter(({ address, clientPort }) => address !== '' && clientPort !== 0);
-  const all = known.toSorted((a, b) => compareNames(a.name, b.name)).flatMap(endpointsOf);
+  const all = known
+    .toSorted((a, b) => compareNames(a.address, b.address) || a.clientPort - b.clientPort)
+    .flatMap(endpointsOf);
   const reachable = preferring(all, ({ host }) => host !== 'localhost' && !isLoopback(host));
   const chosen = isPrivate ? forPasskeys(reachable) : reachable;
+  const ordered = chosen.toSorted((a, b) => rankOf(a) - rankOf(b));
   const path = isPrivate ? `/${PASSKEY}/announce` : '/announce';
-  return [...new Set(chosen.map(({ scheme, host, port }) => `${scheme}://${authority(host, port)}${path}`))];
+  return [...new Set(ordered.map(({ scheme, host, port }) => `${scheme}://${authority(host, port)}${path}`))];
 }
 
 function endpointsOf({ address, clientPort: port, launch }: Announcing): Endpoint[] {
@@ -39,9 +45,16 @@ function endpointsOf({ address, clientPort: port, launch }: Announcing): Endpoin
     ({ host }) => addressKind(host) !== 'public',
   );
   const forwarded = publicAddresses.flatMap((host) =>
-    behindRouter.filter((each) => familyOf(each.host) === familyOf(host)).map((each) => ({ ...each, host })),
+    behindRouter
+      .filter((each) => familyOf(each.host) === familyOf(host))
+      .map((each) => ({ ...each, host, isForwarded: true })),
   );
   return [...forwarded, ...own, ...httpsHosts.map((host): Endpoint => ({ scheme: 'https', host, port }))];
+}
+
+/** Clients on the internet would wait in vain for the private addresses behind a router. */
+function rankOf({ scheme, isForwarded }: Endpoint): number {
+  return SCHEMES.indexOf(scheme) + (isForwarded ? 0 : SCHEMES.length);
 }
 
 /** Every request contains the passkey, so it should be encrypted. Some clients send no path by UDP. */

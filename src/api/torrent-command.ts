@@ -9,7 +9,7 @@ export function needPasskey(announceUrls: readonly string[]): boolean {
   return announceUrls.some((url) => url.includes(`/${PASSKEY}/`));
 }
 
-/** Returns the command that makes a torrent of FILE with these URLs. */
+/** Returns the command that makes a torrent of FILE with these URLs. Each gets a tier of its own, or clients need longer to skip a dead one. */
 export function torrentCommand(announceUrls: readonly string[]): string {
   const privacy = needPasskey(announceUrls) ? ['-p'] : [];
   return shellCommand(['mktorrent', ...privacy, ...announceUrls.flatMap((url) => ['-a', url]), 'FILE'], false);

@@ -4,7 +4,7 @@ import { randomInt } from 'node:crypto';
 import fs from 'node:fs';
 import { chown, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
@@ -174,6 +174,21 @@ test('an empty folder, such as a new volume, can be used, and a restored instanc
   assert.deepEqual((await readdir(volume)).sort(), ['log.db', 'lost+found', 'tracker.db']);
   for (const name of ['log.db', 'tracker.db']) assert.equal((await stat(join(volume, name))).mode & 0o777, 0o600);
   assert.match((await restore(sample, volume)).stderr, /is not empty: it contains log\.db/);
+});
+
+test('without --data, each restore gets a free folder, and the earlier ones stay as they are', async () => {
+  const env = { ...process.env, XDG_DATA_HOME: join(folder.path, 'share') };
+  const usual = join(env.XDG_DATA_HOME, 'swarmkeeper/films');
+  const logs = new Map<string, Buffer>();
+  for (let i = 0; i < 3; i++) {
+    const { code, stdout, stderr } = await runSwarmkeeper(['restore', sample, '--json'], { env });
+    assert.equal(code, 0, stderr);
+    const { data } = JSON.parse(stdout);
+    assert.equal(i === 0 ? data : dirname(data), usual);
+    logs.set(data, await readFile(join(data, 'log.db')));
+  }
+  assert.equal(logs.size, 3);
+  for (const [data, log] of logs) assert.deepEqual(await readFile(join(data, 'log.db')), log);
 });
 
 const onlyRoot = process.getuid?.() === 0 ? false : 'must run as root';

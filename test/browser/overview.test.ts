@@ -43,6 +43,20 @@ describe('the overview', { skip: browserMissing }, () => {
     });
   });
 
+  test('lists the announce URLs of all members, and the command for a torrent', async () => {
+    await browser.visit((await cluster.master()).url, { width: 1_280 }, async (page) => {
+      const urls = page.getByRole('region', { name: 'Announce URLs' });
+      await urls.getByRole('button', { name: 'Copy all URLs' }).waitFor();
+      const listed = await urls.getByRole('listitem').allTextContents();
+      const expected = cluster.instances.flatMap(({ clientPort }) =>
+        ['udp', 'http'].map((scheme) => `${scheme}://127.0.0.1:${clientPort}/announce`),
+      );
+      assert.deepEqual(listed.toSorted(), expected.toSorted());
+      const command = await urls.locator('.command code').textContent();
+      assert.ok(command?.startsWith('mktorrent ') && listed.every((url) => command.includes(url)), command);
+    });
+  });
+
   test('shows the election and the new master when the master is killed, without a reload', async () => {
     const master = await cluster.master();
     const [slave] = await cluster.slaves();

@@ -3,6 +3,7 @@ import { copyFileSync, mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { otherUserMissing } from '../harness/other-user.ts';
 import {
   LONG_ELECTION_TIMEOUT_MS,
   runSwarmkeeper,
@@ -10,6 +11,7 @@ import {
   temporaryFolder,
 } from '../harness/start-swarmkeeper.ts';
 import { Lan, missingForLan } from './lan.ts';
+import { Terminals } from './terminals.ts';
 
 test('what `up --lan` prints adds other machines, which then outlive the first', {
   skip: missingForLan(),
@@ -60,4 +62,40 @@ test('the hints of `up` name only its own options', async () => {
     for (const [option] of stderr.replaceAll(/`.*?`/g, '').matchAll(/--[\w-]+/g))
       assert.ok(help.includes(`${option} `), option);
   }
+});
+
+test('a machine with old data finds a cluster that was restored elsewhere with another key', {
+  skip: otherUserMissing || missingForLan(),
+}, async () => {
+  await using folder = await temporaryFolder();
+  await using lan = await Lan.open(['a', 'b', 'new']);
+  await using machines = new Terminals(folder.path, lan);
+  const up = async (name: string, options = '') => {
+    const process = machines.start(name, `swarmkeeper up --lan ${options}`);
+    await process.until('there is a master', () => process.stdout.includes('is the master now'));
+    return process;
+  };
+  const KEY = '.local/share/swarmkeeper/swarmkeeper/cluster.key';
+  const old = await up('a');
+  await machines.run('a', `scp ${KEY} ${lan.host('b').address}:`);
+  await machines.run('b', 'swarmkeeper keygen --out admin.token');
+  await up('b', `--member ${lan.host('a').address}:6968 --key-file cluster.key --admin-token-file admin.token`);
+  // A slave's commands need no option, although it has a token.
+  await machines.run('b', `swarmkeeper backup saved && scp saved ${lan.host('new').address}:`);
+  await machines.cutPower('b');
+  await machines.interrupt(old);
+  await machines.run('new', 'swarmkeeper restore saved');
+  await up('new');
+
+  const stale = await up('a');
+  const advice = /^warning: a belongs to an old cluster.* first copy that to (\S+)\. .*\n\n {2}(.*)\n/m;
+  const [, keyFile, command] = await stale.until('its advice', () => advice.exec(stale.stdout));
+  const status = await machines.run('a', 'swarmkeeper status');
+  assert.equal(status.match(/^warning/gm)?.length, 1, status);
+  assert.equal(advice.exec(status)?.[2], command);
+  await machines.interrupt(stale);
+  await machines.run('new', `scp ${KEY} ${lan.host('a').address}:`);
+  await machines.run('a', `cp cluster.key ${keyFile}`);
+  const joined = machines.start('a', command);
+  await joined.until('it has joined', () => joined.stdout.includes('new is the master now'));
 });

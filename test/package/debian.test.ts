@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { accessSync, constants, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { accessSync, appendFileSync, constants, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { ClusterSchema } from '../../src/api/schemas.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { type CleanDebian, cleanDebian } from '../harness/clean-debian.ts';
+import { docExample } from '../harness/doc-examples.ts';
 import { type BootedSystem, bootSystem } from '../harness/systemd.ts';
 import { ROOT } from '../tiers.ts';
 import { buildPackage, LIBRARIES, cannotMakeSystems as skip } from './build-package.ts';
@@ -99,6 +100,38 @@ test('the package runs the tracker as a service', { skip }, async () => {
   booted.run('ip', 'address', 'add', `${host}/24`, 'dev', 'lo');
   await waitFor('the service runs', () => ['active', 'failed'].includes(show(SERVICE, 'ActiveState')));
   assert.equal(show(SERVICE, 'ActiveState'), 'active');
+});
+
+test("the manual's timer makes backups, and deletes only its own old ones", { skip }, async () => {
+  const [service, timer] = ['swarmkeeper-backup.service', 'swarmkeeper-backup.timer'];
+  const page = 'operating/backups.md';
+  const backups = '/var/lib/swarmkeeper-backups';
+  const listed = () => booted.run('ls', backups).trim().split('\n');
+  const token = '/var/lib/swarmkeeper/admin.token';
+  booted.run('swarmkeeper', 'keygen', '--out', token);
+  booted.run('chown', 'swarmkeeper', token);
+  appendFileSync(join(system.path, CONFIGURATION), `admin-token-file = "${token}"\n`);
+  booted.run('systemctl', 'restart', SERVICE);
+  writeFileSync(join(system.path, 'etc/systemd/system', service), docExample(page, '[Service]'));
+  writeFileSync(join(system.path, 'etc/systemd/system', timer), docExample(page, '[Timer]'));
+  assert.equal(booted.run('sh', '-c', `systemd-analyze verify --man=no ${service} ${timer} 2>&1`), '');
+
+  booted.run('sh', '-ec', docExample(page, 'enable --now'));
+  assert.match(show(timer, 'NextElapseUSecRealtime'), / 03:00:00 /);
+  const [first] = listed();
+  assert.match(first, /^nightly-\d{4}-\d\d-\d\d-\d{6}\.backup$/);
+  booted.run('swarmkeeper', 'restore', `${backups}/${first}`, '--data', '/tmp/restored');
+
+  // The machine was off last night, so the timer catches up when it starts.
+  booted.run('mv', `${backups}/${first}`, `${backups}/nightly-old.backup`);
+  booted.run('touch', '--date=40 days ago', `${backups}/nightly-old.backup`, `${backups}/mine.backup`);
+  booted.run('systemctl', 'stop', timer);
+  booted.run('touch', '--date=2 days ago', `/var/lib/systemd/timers/stamp-${timer}`);
+  booted.run('systemctl', 'start', timer);
+  await waitFor('the old backup to go', () => !listed().includes('nightly-old.backup'));
+  assert.match(listed().join(), /^mine\.backup,nightly-[\d-]+\.backup$/);
+  booted.run('systemctl', 'disable', '--now', timer);
+  for (const unit of [service, timer]) rmSync(join(system.path, 'etc/systemd/system', unit));
 });
 
 test('the package runs a peer once it is enabled, with downloads that all users can read', { skip }, () => {

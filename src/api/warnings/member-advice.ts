@@ -25,7 +25,7 @@ export function adviceForDead(cluster: KnownCluster, tracker: string): Map<Membe
   let surplus = voters.length - LEAST_VOTERS;
   const adviceFor = (member: Member): Phrase => {
     const restart = phrase`start it again (${howToStart(member, members)})`;
-    if (!hasMajority) return restart;
+    if (!hasMajority) return unlessJoining(cluster, restart);
     const removal = command(`swarmkeeper members remove ${argumentFor(member, dead)} --tracker ${tracker}`);
     const remove = phrase`${removal} on the machine at that address, or with the admin token`;
     if (replaced.has(member)) {
@@ -57,17 +57,24 @@ function takeSuccessors(dead: readonly Member[], spares: Member[]): Set<Member> 
 }
 
 /** Returns the way out if a majority of the voters is lost. It uses the living member that has the most data. */
-export function adviceWithoutMajority({ members, self, otherCluster }: KnownCluster, tracker: string): Phrase {
+export function adviceWithoutMajority(cluster: KnownCluster, tracker: string): Phrase {
+  const { members, self, otherCluster } = cluster;
   const restart = phrase`start the dead ones again, since electing a master takes a majority. If they run, check the network, the keys and the logs`;
   const own = members.find(({ id }) => id === self);
   // A restore would replace the other cluster, which may have replaced this one, by older data.
-  if (own === undefined || otherCluster) return restart;
+  if (own === undefined || otherCluster) return unlessJoining(cluster, restart);
   const ahead = members.filter(({ alive, appliedIndex }) => alive && appliedIndex > own.appliedIndex);
   const best = ahead.toSorted((a, b) => b.appliedIndex - a.appliedIndex).at(0);
   const source = best === undefined ? tracker : authority(best.address, best.clientPort);
   const backup = command(`swarmkeeper backup FILE --tracker ${source}`);
   const survivor = best ?? own;
   return phrase`${restart}. If their data is permanently lost, run ${backup} on the machine of ${named(survivor)}, stop all instances, and make a new cluster there with ${howToRestore(survivor)}`;
+}
+
+/** Another warning then says how to join the other cluster, and the operator must choose. */
+function unlessJoining({ otherCluster }: KnownCluster, advice: Phrase): Phrase {
+  const mayJoin = otherCluster && otherCluster.relation !== 'predecessor';
+  return mayJoin ? phrase`unless you join the other cluster, ${advice}` : advice;
 }
 
 /** Returns how to give a living member a new copy of the data. It never empties a member without which there would be no master. */

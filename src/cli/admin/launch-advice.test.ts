@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker.ts';
+import { temporaryFolder } from '../../../test/harness/start-swarmkeeper.ts';
 import type { Launch } from '../../api/launch-schemas.ts';
 import type { Cluster } from '../../api/schemas.ts';
 import { launchOf, launchOfUp } from '../../api/testing/launches.ts';
 import { clusterJson } from '../../api/tracker/cluster-json.ts';
+import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
 import type { MemberStatus } from '../../cluster/replicated-log.ts';
 import { clusterWarnings } from '../tracker-client/cluster-lines.ts';
+import { warningLines } from '../tracker-client/warning-lines.ts';
 
 /** Returns a cluster whose members were all started in this way. The first is the master, at 10.0.0.1. */
 function clusterOf(launch: Launch | string, ...members: Partial<MemberStatus>[]): Cluster {
@@ -120,6 +125,38 @@ test('a cluster with a master is not told to join an older one, which may have n
     /Only if `swarmkeeper status --tracker 10.0.0.9:6969` shows a master.*--member 10.0.0.9:6968`/,
   );
   assert.doesNotMatch(warnings, /restore/);
+  for (const line of warnings.split('\n')) assert.match(line, /Only if|unless you join the other cluster/);
+});
+
+const SUCCESSOR = { address: '10.0.0.9', memberPort: 6968, isNamed: false, relation: 'successor' } as const;
+
+test('an instance of a replaced cluster gets one warning, whatever else is wrong', () => {
+  for (const master of [null, 'id0']) {
+    const old = { ...clusterOf(launchOfUp(), BAD_DISK, DEAD, DEAD), master, otherCluster: SUCCESSOR };
+    const lines = warningsOf(old).flatMap(warningLines);
+    const joining = '  swarmkeeper up --lan --key-file /d/cluster.key --data /d/joined-id0 --member 10.0.0.9:6968';
+    assert.match(lines[0], /^warning: .* belongs to an old cluster, and a new one with this name runs at 10.0.0.9/);
+    assert.deepEqual(lines.slice(1), ['', joining, '']);
+  }
+});
+
+test('a restored cluster is never told to join the old one', () => {
+  const otherCluster = { ...SUCCESSOR, isNamed: true, relation: 'predecessor' } as const;
+  const restored = { ...clusterOf(launchOfUp(), {}, DEAD, DEAD), master: null, otherCluster };
+  assert.doesNotMatch(clusterWarnings(restored).join(), /10.0.0.9:6968|join the other/);
+});
+
+test('a service joins the new cluster with one command line, which keeps the old data', async () => {
+  await using folder = await temporaryFolder();
+  const data = join(folder.path, "Ann's films");
+  const files = ['log.db', 'log.db-wal', 'tracker.db'];
+  mkdirSync(data);
+  for (const name of files) writeFileSync(join(data, name), name);
+  const launch = launchOf({ data, manager: { kind: 'systemd', name: 'films' } });
+  const [, , line] = warningsOf({ ...clusterOf(launch, {}), otherCluster: SUCCESSOR }).flatMap(warningLines);
+  const output = execFileSync('sh', ['-c', `systemctl() { echo "$@" *; }; ${line}`], { encoding: 'utf8' });
+  assert.equal(output, `stop films ${files.join(' ')}\nstart films old-id0\n`);
+  assert.deepEqual(readdirSync(join(data, 'old-id0')).sort(), files);
 });
 
 test('an instance that was told to join another cluster names its folder', () => {

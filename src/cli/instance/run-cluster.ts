@@ -111,10 +111,8 @@ class ClusterRun {
     this.#launchInstances(peerPages === undefined ? [] : ['--peer-pages', new URL('/', peerPages).href]);
     await Promise.all(this.#instances.map((instance) => this.#start(instance)));
     this.#welcome();
-    const { invitation, cluster, group } = this.#plan;
-    const [{ hosts, clientPort }] = this.#instances.map((each) => each.listening!);
-    if (invitation)
-      this.#successors = new SuccessorWatch({ host: hosts[0], port: clientPort }, { name: cluster, group });
+    const { hosts, clientPort } = this.#instances[0].listening!;
+    if (this.#plan.invitation) this.#successors = new SuccessorWatch({ host: hosts[0], port: clientPort });
     void this.#watchPeer();
     const ends = this.#instances.map(async (instance) => {
       const end = await instance.ended;

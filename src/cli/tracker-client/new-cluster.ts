@@ -6,6 +6,7 @@ import { quorumOf } from '../../api/warnings/member-advice.ts';
 import type { KnownCluster, OtherCluster } from '../../api/warnings/warning-types.ts';
 import { isEarlier, isSuccessor } from '../../cluster/engine/cluster-uuid.ts';
 import { FIXED_MEMBER_PORT, type TrackerAddress } from '../options/option-values.ts';
+import { advertisedInstances } from './advertised-instances.ts';
 import { askApi } from './api-client.ts';
 
 /** Most of the addresses belong to machines that are off, and `status` waits this long for them. */
@@ -13,7 +14,7 @@ const ANSWER_MS = 500;
 const QUICKLY = { timeoutMs: ANSWER_MS };
 
 /** Returns which cluster the instance belongs to; undefined if it does not answer. */
-export function identityOf(instance: TrackerAddress): Promise<Identity | undefined> {
+function identityOf(instance: TrackerAddress): Promise<Identity | undefined> {
   return askApi(instance, '/api/v1/identity', IdentitySchema, QUICKLY).catch(() => undefined);
 }
 
@@ -24,7 +25,7 @@ export async function areNamesakes(a: TrackerAddress, b: TrackerAddress): Promis
   return first.cluster === second.cluster && first.clusterId !== second.clusterId;
 }
 
-export function hasMajority(cluster: KnownCluster): boolean {
+function hasMajority(cluster: KnownCluster): boolean {
   return cluster.members.filter(({ voter, alive }) => voter && alive).length >= quorumOf(cluster);
 }
 
@@ -42,12 +43,14 @@ export async function findSuccessor(
   const { members, otherCluster: other } = cluster;
   if (other?.relation !== undefined) return undefined;
   const dead = members.filter(({ alive, address }) => !alive && address !== '');
+  if (dead.length === 0 && other === null) return undefined;
   const candidates = [
     ...(found ? [found] : []),
     ...(other ? [{ host: other.address, port: instance.port }] : []),
     ...dead.map(({ address, clientPort }) => ({ host: address, port: clientPort })),
+    ...(await advertisedInstances(instance.host)),
   ];
-  const ownId = candidates.length > 0 ? (await identityOf(instance))?.clusterId : undefined;
+  const ownId = (await identityOf(instance))?.clusterId;
   if (!ownId) return undefined;
   const hasReplaced = async (candidate: TrackerAddress) => {
     const identity = await identityOf(candidate);

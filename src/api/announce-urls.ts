@@ -52,7 +52,7 @@ function endpointsOf({ address, clientPort: port, launch }: Announcing): Endpoin
   return [...forwarded, ...own, ...httpsHosts.map((host): Endpoint => ({ scheme: 'https', host, port }))];
 }
 
-/** Clients on the internet would wait in vain for the private addresses behind a router. */
+/** Clients on the internet cannot reach the private addresses behind a router, and would wait for each. */
 function rankOf({ scheme, isForwarded }: Endpoint): number {
   return SCHEMES.indexOf(scheme) + (isForwarded ? 0 : SCHEMES.length);
 }

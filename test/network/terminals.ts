@@ -57,7 +57,7 @@ export class Terminals implements AsyncDisposable {
     assert.equal((await process.ended()).code, 0);
   }
 
-  /** The machine falls silent, and closes no connection. */
+  /** The machine stops responding, and closes no connection. */
   async cutPower(name: string): Promise<void> {
     const everybody = [...this.#lan.names, CLIENT];
     await this.#lan.set([name], everybody, { block: 'everything' });

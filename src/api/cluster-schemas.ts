@@ -84,8 +84,12 @@ export const HttpsSchema = z
   .object({
     validFrom: z.number().meta({ description: 'When the certificate becomes valid, Unix time in milliseconds' }),
     expiresAt: z.number().meta({
-      description: 'When the certificate or one of its intermediates expires, Unix time in milliseconds',
+      description: 'When the certificate, one of its intermediates or its root expires, Unix time in milliseconds',
     }),
+    expiringIssuer: z
+      .object({ name: z.string(), isRoot: z.boolean(), expiresAt: z.number() })
+      .optional()
+      .meta({ description: 'The intermediate or root that causes the problem expired or expiring, if one does' }),
     problems: z.array(z.string()).meta({
       description: 'Problems of the certificate: expired, expiring, not-yet-valid, missing-intermediate, reload-failed',
     }),

@@ -10,7 +10,7 @@ import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { readUserText } from '../../runtime/files/user-text.ts';
 import { type CertificateProblem, type CertificateState, explainProblem } from '../warnings/https-warnings.ts';
 import { plainText } from '../warnings/phrase.ts';
-import { type ChainFacts, examineChain } from './certificate-chain.ts';
+import { type ChainFacts, type CheckedCertificate, examineChain } from './certificate-chain.ts';
 
 /** A certificate or its key cannot be used. The message says what to do. */
 export class CertificateError extends CodedError<'BAD_CERTIFICATE'> {
@@ -86,14 +86,20 @@ export class CertificateFiles {
   /** @param now Unix time, milliseconds */
   state(now = Date.now()): CertificateState {
     this.#chain ??= examineChain(this.#certificate.cert.toString());
-    const { validFrom, expiresAt, renewBy, lacksIntermediate } = this.#chain;
+    const { path, lacksIntermediate } = this.#chain;
+    const validFrom = Math.max(...path.map((each) => each.validFrom));
+    const expiresAt = Math.min(...path.map((each) => each.expiresAt));
+    const overdue = firstOverdue(path, now);
     const problems: CertificateProblem[] = [];
     if (now >= expiresAt) problems.push('expired');
     else if (now < validFrom) problems.push('not-yet-valid');
-    else if (now >= renewBy) problems.push('expiring');
+    else if (overdue !== undefined) problems.push('expiring');
     if (lacksIntermediate) problems.push('missing-intermediate');
     if (this.#failure !== undefined) problems.push('reload-failed');
-    return { validFrom, expiresAt, problems };
+    const state = { validFrom, expiresAt, problems };
+    if (overdue === undefined || overdue.role === 'server') return state;
+    const expiringIssuer = { name: overdue.name, isRoot: overdue.role === 'root', expiresAt: overdue.expiresAt };
+    return { ...state, expiringIssuer };
   }
 
   /** Returns what is wrong with the certificate in use, each as a sentence that names the file. */
@@ -170,6 +176,13 @@ export class CertificateFiles {
     this.#logged = { warnings, atMs };
     for (const warning of warnings) logger.warn(warning);
   }
+}
+
+/** Of two that expire together, this returns the issuer, because renewing the other would not help. */
+function firstOverdue(path: readonly CheckedCertificate[], now: number): CheckedCertificate | undefined {
+  const overdue = path.filter(({ renewBy }) => now >= renewBy);
+  const earliest = Math.min(...overdue.map(({ expiresAt }) => expiresAt));
+  return overdue.findLast(({ expiresAt }) => expiresAt === earliest);
 }
 
 /** Returns text that changes whenever one of the files does. Links are followed, as renewal programs replace them. */

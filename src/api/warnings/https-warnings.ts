@@ -10,7 +10,12 @@ export const CERTIFICATE_PROBLEMS = [
   'reload-failed',
 ] as const;
 export type CertificateProblem = (typeof CERTIFICATE_PROBLEMS)[number];
-export type CertificateState = Pick<Https, 'validFrom' | 'expiresAt' | 'problems'>;
+export type CertificateState = Pick<Https, 'validFrom' | 'expiresAt' | 'expiringIssuer' | 'problems'>;
+
+interface Explanation {
+  readonly cause: string;
+  readonly advice: Phrase;
+}
 
 /** The time that `Https.handshakes` covers. */
 export const HANDSHAKE_MINUTES = 10;
@@ -37,17 +42,19 @@ export function* aboutHttps({ https, members, self }: KnownCluster): Iterable<Cl
 }
 
 /** Returns a cause that continues "the certificate", and what to do. */
-export function explainProblem(
-  problem: string,
-  { validFrom, expiresAt }: CertificateState,
-): { cause: string; advice: Phrase } {
+export function explainProblem(problem: string, state: CertificateState): Explanation {
   switch (problem) {
-    case 'expired':
-      return { cause: `expired on ${utcMinute(expiresAt)}, so clients refuse it`, advice: RENEW };
+    case 'expired': {
+      const { cause, advice } = explainExpiry('expired', state);
+      return { cause: `${cause}, so clients refuse it`, advice };
+    }
     case 'expiring':
-      return { cause: `expires on ${utcMinute(expiresAt)}`, advice: RENEW };
+      return explainExpiry('expires', state);
     case 'not-yet-valid':
-      return { cause: `is not valid before ${utcMinute(validFrom)}`, advice: phrase`check the clock of the machine` };
+      return {
+        cause: `is not valid before ${utcMinute(state.validFrom)}`,
+        advice: phrase`check the clock of the machine`,
+      };
     case 'missing-intermediate':
       return {
         cause: 'lacks an intermediate certificate, or comes from an unknown authority',
@@ -63,6 +70,15 @@ export function explainProblem(
   }
 }
 
+function explainExpiry(verb: string, { expiresAt, expiringIssuer: issuer }: CertificateState): Explanation {
+  if (issuer === undefined) return { cause: `${verb} on ${utcMinute(expiresAt)}`, advice: RENEW };
+  const role = issuer.isRoot ? 'root' : 'intermediate';
+  return {
+    cause: `depends on the ${role} certificate "${issuer.name}", which ${verb} on ${utcMinute(issuer.expiresAt)}`,
+    advice: issuer.isRoot ? RENEW_ROOT : RENEW_INTERMEDIATE,
+  };
+}
+
 export function failuresText({ handshakes, failedHandshakes }: Https): string {
   return `${failedHandshakes} of ${handshakes} TLS handshakes failed in the last ${HANDSHAKE_MINUTES} minutes`;
 }
@@ -73,3 +89,5 @@ export function utcMinute(unixMs: number): string {
 }
 
 const RENEW = phrase`renew it, and check that the new chain reaches the file of ${command('--tls-cert')}. No restart is needed`;
+const RENEW_INTERMEDIATE = phrase`get a new chain from its authority, and put it into the file of ${command('--tls-cert')}. No restart is needed`;
+const RENEW_ROOT = phrase`renew that root, install it on all clients, and append it to the file of ${command('--tls-cert')}. If the authority is not your own, ask it for a new chain`;

@@ -1,9 +1,9 @@
 // Tells whether a program is still writing a file. Linux only; load it with `loadNative`.
 //
-// A lease gives an exact answer, but only to the file's owner and to root. For the files of other users, inotify shows
-// who opens, changes and closes them. It knows nothing of earlier writers, or of other machines.
+// A lease gives an exact answer, but only on a local disk, and only to the file's owner and to root. For other files,
+// inotify shows who opens, changes and closes them. It knows nothing of earlier writers, or of other machines.
 
-import { closeSync, constants, openSync, readSync, realpathSync, statSync } from 'node:fs';
+import { closeSync, constants, openSync, readSync, realpathSync, statfsSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { hasWriters } from '../../net/linux/file-lease.ts';
 import { requiredCall } from '../../net/linux/native-calls.ts';
@@ -26,6 +26,18 @@ const IN_EXCL_UNLINK = 0x400_0000;
 const WATCHED = IN_MODIFY | IN_CLOSE_WRITE | IN_CLOSE_NOWRITE | IN_OPEN | IN_MOVED_TO | IN_CREATE | IN_EXCL_UNLINK;
 /** struct inotify_event: the watch, the mask, a cookie, and the length of the name that follows. */
 const HEADER_BYTES = 16;
+/** Only this kernel writes to these file systems. It also grants leases on others, such as FUSE, whose writers it may never see. */
+const LOCAL_DISKS: readonly number[] = Object.values({
+  ext: 0xef53,
+  xfs: 0x58465342,
+  btrfs: 0x9123683e,
+  zfs: 0x2fc12fc1,
+  f2fs: 0xf2f52010,
+  bcachefs: 0xca451a4e,
+  tmpfs: 0x01021994,
+  ramfs: 0x858458f6,
+  overlay: 0x794c7630,
+});
 
 export class FileWriters {
   readonly #path: string;
@@ -113,7 +125,8 @@ export class FileWriters {
 function askForLease(path: string): boolean | undefined {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
-    return hasWriters(fd, path);
+    const isWriting = hasWriters(fd, path);
+    return isWriting || LOCAL_DISKS.includes(statfsSync(path).type) ? isWriting : undefined;
   } finally {
     closeSync(fd);
   }

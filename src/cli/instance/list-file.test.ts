@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { appendFileSync, closeSync, openSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
+import fs, { appendFileSync, closeSync, linkSync, openSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -130,6 +131,28 @@ test('where writers are invisible, removals wait for a long silence or a replace
   assert.deepEqual(await listedAfter(SETTLE_MS), ['allow', C]);
   assert.deepEqual(await listedAfter(LOOK_MS), ['allow']);
 });
+
+for (const [name, type] of Object.entries({ FUSE: 0x65735546, NFS: 0x6969, 'an unknown file system': 0x1234 })) {
+  test(`on ${name}, removals wait for a writer on another machine, but not after a local one`, { skip }, async (t) => {
+    const statfs = t.mock.method(fs, 'statfsSync', () => ({ type }));
+    syncBuiltinESMExports();
+    t.after(() => {
+      statfs.mock.restore();
+      syncBuiltinESMExports();
+    });
+    const { path, listedAfter } = await follow(t, A, { seesWriters: true });
+    // Like a write on another machine, this one causes no event for the file's name, and does not prevent a lease.
+    linkSync(path, `${path}.elsewhere`);
+    writeFileSync(`${path}.elsewhere`, B);
+    assert.deepEqual(await listedAfter(SETTLE_MS), ['allow', A, B]);
+    assert.deepEqual(await listedAfter(LOOK_MS), ['allow', B]);
+    const fd = openSync(path, 'w');
+    writeFileSync(fd, C);
+    assert.deepEqual(await listedAfter(2 * SETTLE_MS), ['allow', B, C]);
+    closeSync(fd);
+    assert.deepEqual(await listedAfter(LOOK_MS), ['allow', C]);
+  });
+}
 
 test('a file that keeps changing is not read', async (t) => {
   const { path, said, listed, look } = await follow(t, `${A}\n${B}\n`);

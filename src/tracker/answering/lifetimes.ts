@@ -2,6 +2,7 @@ import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { MAX_TAKEOVERS } from '../base/log/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
+import { LIFETIME_INTERVALS } from './expiry-rules.ts';
 import type { LogGroups } from './log-group.ts';
 
 /**
@@ -99,6 +100,5 @@ export interface LifetimesOptions {
 export const NOT_MASTER = 0x7fff_ffff;
 /** A cutoff before every sign of life. */
 const NOBODY = -1;
-const LIFETIME_INTERVALS = 2;
 /** Recorded takeovers are at least this share of the interval apart. */
 const RECORDED_SHARE_OF_INTERVAL = 1 / 4;

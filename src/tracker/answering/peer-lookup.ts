@@ -3,6 +3,7 @@ import type { ServingSettings } from '../base/configuration.ts';
 import type { ServedState } from '../state/served-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import type { Announce } from './announce.ts';
+import { TOUCH_SHARE_OF_INTERVAL } from './expiry-rules.ts';
 import type { LocalPeers } from './local-peers.ts';
 import { PeerSampler } from './peer-sampler.ts';
 
@@ -169,7 +170,5 @@ const DEFAULT_NUM_WANT = 50;
 
 /** The intervals in replies differ from the setting by up to this share. */
 const SPREAD_SHARE_OF_INTERVAL = 1 / 10;
-/** An unchanged announce renews its peer only if that was last seen longer ago than this share of the interval. */
-const TOUCH_SHARE_OF_INTERVAL = 1 / 4;
 /** Peers expire after two intervals. After this many intervals of silence, reply only once the log has the announce. */
 const CONFIRM_SHARE_OF_INTERVAL = 3 / 2;

@@ -1,0 +1,17 @@
+import { LIFETIME_INTERVALS, TOUCH_SHARE_OF_INTERVAL } from '../../tracker/answering/expiry-rules.ts';
+
+/** libtorrent's `min_announce_interval`. It waits this long, whatever interval a tracker returns. */
+const LIBTORRENT_SECONDS = 300;
+/** An announce may be late. BEP 15 repeats a lost request after this time. */
+const LATE_SECONDS = 15;
+/** A client counts its wait from its last announce. That one may have come too early to renew the peer. */
+const SAFE_SECONDS = Math.ceil((LIBTORRENT_SECONDS + LATE_SECONDS) / (LIFETIME_INTERVALS - TOUCH_SHARE_OF_INTERVAL));
+
+/** Returns a warning if running seeders can expire between their announces. */
+export function intervalWarnings(intervalSeconds: number): string[] {
+  if (intervalSeconds >= SAFE_SECONDS) return [];
+  return [
+    `with --interval ${intervalSeconds}, seeders that use libtorrent (qBittorrent, Deluge) can expire while they run, ` +
+      `because they announce only every ${LIBTORRENT_SECONDS} seconds; use --interval ${SAFE_SECONDS} or more`,
+  ];
+}

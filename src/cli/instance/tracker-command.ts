@@ -2,6 +2,7 @@ import { printError, printLine } from '../terminal/output.ts';
 import { checkOptions } from './checked-options.ts';
 import { singleInstanceCommand } from './instance-options.ts';
 import { printListening, printWelcome } from './listening.ts';
+import { intervalWarnings } from './short-interval.ts';
 
 export function trackerCommand() {
   return singleInstanceCommand('tracker')
@@ -14,7 +15,11 @@ export function trackerCommand() {
       if (options.check) {
         const { certificate } = await checkOptions(options, command);
         const { OperatorFiles } = await import('./operator-files.ts');
-        const warnings = [...new OperatorFiles(options).warnings, ...(certificate?.warnings() ?? [])];
+        const warnings = [
+          ...intervalWarnings(options.interval),
+          ...new OperatorFiles(options).warnings,
+          ...(certificate?.warnings() ?? []),
+        ];
         for (const warning of warnings) printError(`swarmkeeper: ${warning}`);
         printLine('The configuration is valid.');
         return;

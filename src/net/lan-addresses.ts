@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { addressKind, isIpv4LinkLocal } from './address-kind.ts';
+import { defaultRoutes } from './default-routes.ts';
 
 /** Interfaces of containers, virtual machines and tunnels. A phone or a colleague's machine seldom reaches their addresses. */
 const VIRTUAL =
@@ -31,14 +31,6 @@ export function lanAddresses(interfaces = networkInterfaces(), routed = routedIn
   return ranked.sort((a, b) => a.rank - b.rank).map(({ address }) => address);
 }
 
-/** Only Linux shows its routes in a file. Elsewhere no interface is preferred for this reason. */
 function routedInterfaces(): string[] {
-  try {
-    const rows = readFileSync('/proc/net/route', 'latin1').split('\n');
-    return rows
-      .map((row) => row.split('\t'))
-      .flatMap(([name, destination]) => (destination === '00000000' ? [name] : []));
-  } catch {
-    return [];
-  }
+  return defaultRoutes().map(({ interfaceName }) => interfaceName);
 }

@@ -8,6 +8,7 @@ import { DatagramSlots, ENDPOINT_ADDRESS } from '../../net/udp/datagram-slots.ts
 import { SwarmTable } from '../swarms/swarm-table.ts';
 import { Announce } from './announce.ts';
 import { LocalPeers } from './local-peers.ts';
+import { ROUTES_MS, Routers } from './routers.ts';
 
 function announceFrom(host: string): Announce {
   const announce = new Announce();
@@ -31,8 +32,15 @@ function given(local: LocalPeers, client: string, hosts: readonly string[]): str
   return peers.map(({ host }) => host).sort();
 }
 
-function oneMachine(hosts: readonly string[], publicAddresses?: readonly string[]): LocalPeers {
-  return Object.assign(new LocalPeers(publicAddresses), { hosts });
+const ROUTER = '10.0.0.254';
+const ROUTES = [{ interfaceName: 'eth0', gateway: parseIp(ROUTER)! }];
+
+function oneMachine(
+  hosts: readonly string[],
+  publicAddresses?: readonly string[],
+  routers = new Routers(() => ROUTES),
+): LocalPeers {
+  return Object.assign(new LocalPeers(publicAddresses, routers), { hosts });
 }
 
 function twoMachines(): LocalPeers {
@@ -65,6 +73,30 @@ test("only clients on the internet get the public address for peers in the track
   }
   assert.deepEqual(given(local, '10.0.0.9', ['127.0.0.1', '10.0.0.7']), ['10.0.0.1', '10.0.0.7']);
   assert.deepEqual(given(local, '2001:db8::1', ['::1', 'fd00::7']), ['fd00::7'], 'there is none for IPv6');
+});
+
+test('every client gets the public address for a peer that has announced through the router', () => {
+  const local = oneMachine(['10.0.0.1'], ['203.0.113.9']);
+  for (const client of [ROUTER, '10.0.0.7', '127.0.0.1']) {
+    assert.deepEqual(given(local, client, [ROUTER, '10.0.0.7']), ['10.0.0.7', '203.0.113.9'], client);
+  }
+  assert.deepEqual(given(local, '198.51.100.1', [ROUTER]), ['203.0.113.9']);
+  assert.deepEqual(given(local, '127.0.0.2', [ROUTER, '127.0.0.1']), ['127.0.0.1', '203.0.113.9']);
+  assert.deepEqual(given(local, ROUTER, [ROUTER, '203.0.113.9']), ['203.0.113.9'], 'it is listed under both');
+});
+
+test('the routes are read only with a public address, and again when they are old', (t) => {
+  const read = t.mock.fn((): typeof ROUTES => []);
+  let nowMs = 0;
+  const routers = new Routers(read, { now: () => nowMs });
+  assert.deepEqual(given(oneMachine(['10.0.0.1'], [], routers), '10.0.0.7', [ROUTER]), [ROUTER]);
+  assert.equal(read.mock.callCount(), 0);
+  const local = oneMachine(['10.0.0.1'], ['203.0.113.9'], routers);
+  assert.deepEqual(given(local, '10.0.0.7', [ROUTER]), [ROUTER]);
+  read.mock.mockImplementation(() => ROUTES);
+  assert.deepEqual(given(local, '10.0.0.7', [ROUTER]), [ROUTER]);
+  nowMs += ROUTES_MS;
+  assert.deepEqual(given(local, '10.0.0.7', [ROUTER]), ['203.0.113.9']);
 });
 
 test('a cluster of several machines gives loopback addresses to nobody', () => {

@@ -5,6 +5,7 @@ import { isOwnAddress } from '../../net/address-kind.ts';
 import { type DatagramSlots, ENDPOINT_ADDRESS, ENDPOINT_BYTES } from '../../net/udp/datagram-slots.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import type { Announce } from './announce.ts';
+import { Routers } from './routers.ts';
 
 /**
  * Gives clients usable addresses of the peers on the tracker's own machines and in its own network.
@@ -12,11 +13,16 @@ import type { Announce } from './announce.ts';
  * While all instances share a machine, a peer that announces through loopback is listed as it came, because it may listen only there.
  * Replies to other machines get an address of this machine instead. Once the cluster has several machines, a loopback address no longer says
  * which one is meant. The instance that receives such an announce then lists the peer under its own address.
+ *
+ * A peer in the tracker's network that announces to the public address arrives from the router (hairpin NAT), and is listed under the
+ * router's inner address. That leads to no peer, so every client gets the public address instead. The peer's own claim, `ip`, is not
+ * used: some routers make strangers arrive from the same address.
  */
 export class LocalPeers {
   /** Whether a member on another machine has been seen. It stays true, since the address of a dead member may be unknown. */
   spansMachines = false;
   readonly #public: readonly Uint8Array[];
+  readonly #routers: Routers;
   /** The addresses on which this instance listens, except loopback. */
   #hosts: readonly Uint8Array[] = [];
   /** The address at which the other members reach this instance, unless that is a name or loopback. */
@@ -27,8 +33,9 @@ export class LocalPeers {
   readonly #bytes = new Uint8Array(this.#words.buffer);
 
   /** @param publicAddresses where the internet reaches the tracker's network; the first of each family counts */
-  constructor(publicAddresses: readonly string[] = []) {
+  constructor(publicAddresses: readonly string[] = [], routers = new Routers()) {
     this.#public = reachable(publicAddresses);
+    this.#routers = routers;
   }
 
   set hosts(hosts: readonly string[]) {
@@ -72,14 +79,15 @@ export class LocalPeers {
    */
   adapt(client: Announce, store: PeerStore, swarm: number, out: Uint16Array, at: number, count: number): number {
     const kind = kindOf(client.address, client.family === 4 ? IPV4_BYTES : IPV6_BYTES);
-    if (kind === LOOPBACK && !this.spansMachines) return count;
+    const hasPublic = this.#public.length > 0;
+    if (kind === LOOPBACK && !this.spansMachines && !hasPublic) return count;
+    if (hasPublic && kind !== PUBLIC) this.#routers.refresh();
     const { stride } = store;
-    const hidesPrivate = kind === PUBLIC && this.#public.length > 0;
     let end = at + count * stride;
     for (let peer = at; peer < end; peer += stride) {
       // Nearly all peers need only this test.
       const first = out[peer] & 0xff;
-      if (hidesPrivate ? MAY_BE_LOCAL[first] === 0 : first !== (stride === 3 ? LOOPBACK_NETWORK : 0)) continue;
+      if (hasPublic ? MAY_BE_LOCAL[first] === 0 : first !== (stride === 3 ? LOOPBACK_NETWORK : 0)) continue;
       if (this.#replace(client, kind, store, swarm, out, peer)) continue;
       end -= stride;
       out.copyWithin(peer, end, end + stride);
@@ -95,7 +103,9 @@ export class LocalPeers {
     for (let word = 0; word < stride; word++) this.#words[word] = out[at + word];
     const kind = kindOf(this.#bytes, ipBytes);
     if (kind === PUBLIC) return true;
-    const outside = clientKind === PUBLIC ? this.#public.find(({ length }) => length === ipBytes) : undefined;
+    if (kind === LOOPBACK && clientKind === LOOPBACK && !this.spansMachines) return true;
+    const needsPublic = clientKind === PUBLIC || this.#routers.has(this.#bytes, ipBytes);
+    const outside = needsPublic ? this.#public.find(({ length }) => length === ipBytes) : undefined;
     if (outside === undefined && kind === PRIVATE) return true;
     const address = outside ?? (this.spansMachines ? undefined : this.#nearestHost(client.address, ipBytes));
     if (address === undefined) return false;

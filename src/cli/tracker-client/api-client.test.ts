@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { z } from 'zod';
 import { freePorts } from '../../../test/harness/free-ports.ts';
-import { askApi } from './api-client.ts';
+import { askApi, askChange, askFile, askText } from './api-client.ts';
 
 const schema = z.object({ answer: z.number() });
 
@@ -47,6 +47,17 @@ test('rejects replies that are not from a tracker', async (t) => {
     write();
   });
   await assert.rejects(askApi(endless, '/', schema), { code: 'NOT_A_TRACKER' });
+});
+
+test('reports the error page of a reverse proxy as that', async (t) => {
+  for (const status of [407, 502, 503, 504]) {
+    const address = await serve(t, (_request, response) => response.writeHead(status).end('<html>'));
+    const expected = { code: 'UNREACHABLE', message: new RegExp(`^a proxy in front of .* HTTP status ${status}; `) };
+    await assert.rejects(askApi(address, '/', schema), expected);
+    await assert.rejects(askChange(address, '/', {}), expected);
+    await assert.rejects(askText(address, '/'), expected);
+    await assert.rejects(askFile(address, '/', {}), expected);
+  }
 });
 
 test('says what to do when nothing is listening or the connection breaks', async (t) => {

@@ -17,6 +17,9 @@ const SILENCE_MS = 60_000;
 /** Longest reply that is read, bytes. A full page of contents has a tenth of that. */
 const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 
+/** With these statuses a proxy says that it has not reached the instance. An instance's own 503 has an error in JSON. */
+const PROXY_FAILURES: ReadonlySet<number> = new Set([407, 502, 503, 504]);
+
 export interface AskOptions {
   /** GET by default. */
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -40,10 +43,9 @@ export async function askApi<Schema extends z.ZodType>(
 ): Promise<z.output<Schema>> {
   const at = formatTracker(address);
   const { status, body } = await ask(address, path, options);
-  const json = parseJson(body);
-  const answer = schema.safeParse(json);
+  const answer = schema.safeParse(parseJson(body));
   if (status === 200 && answer.success) return answer.data;
-  throw refusal(at, json) ?? notATracker(at);
+  throw errorIn(at, { status, body });
 }
 
 /**
@@ -53,17 +55,17 @@ export async function askApi<Schema extends z.ZodType>(
 export async function askChange(address: TrackerAddress, path: string, options: AskOptions): Promise<void> {
   const at = formatTracker(address);
   const { status, body } = await ask(address, path, options);
-  if (status !== 204) throw refusal(at, parseJson(body)) ?? notATracker(at);
+  if (status !== 204) throw errorIn(at, { status, body });
 }
 
 /**
  * Requests plain text from an instance.
- * @throws {CommandError} UNREACHABLE, NOT_A_TRACKER
+ * @throws {CommandError} as `askApi`
  */
 export async function askText(address: TrackerAddress, path: string, options: AskOptions = {}): Promise<string> {
   const { status, body } = await ask(address, path, options);
   if (status === 200) return body;
-  throw notATracker(formatTracker(address));
+  throw errorIn(formatTracker(address), { status, body });
 }
 
 /**
@@ -106,8 +108,8 @@ async function openStream(
   timeoutMs = TIMEOUT_MS,
 ): Promise<IncomingMessage> {
   const at = formatTracker(address);
-  const { status, response, body } = await within(at, timeoutMs, async (signal) => {
-    const reply = await request(address, path, { signal, headers });
+  const { status, response, body } = await within(address, timeoutMs, async (request) => {
+    const reply = await request(path, { headers });
     const body = reply.status === 200 ? '' : (await readBody(reply.response, MAX_ANSWER_BYTES)).toString();
     return { ...reply, body };
   });
@@ -115,7 +117,7 @@ async function openStream(
   if (isUnknownHost({ status, body }) && headers.host === undefined) {
     return await openStream(address, path, { ...headers, host: KNOWN_HOST }, timeoutMs);
   }
-  throw refusal(at, parseJson(body)) ?? notATracker(at);
+  throw errorIn(at, { status, body });
 }
 
 async function ask(address: TrackerAddress, path: string, options: AskOptions): Promise<Answer> {
@@ -144,25 +146,33 @@ function send(address: TrackerAddress, path: string, options: AskOptions, host?:
     ...(host !== undefined && { host }),
     ...(body !== undefined && { 'content-type': 'application/json' }),
   };
-  return within(formatTracker(address), timeoutMs, async (signal) => {
-    const { status, response } = await request(address, path, { signal, method, headers, body });
+  return within(address, timeoutMs, async (request) => {
+    const { status, response } = await request(path, { method, headers, body });
     return { status, body: (await readBody(response, MAX_ANSWER_BYTES)).toString() };
   });
 }
 
-function request({ host, port, isHttps }: TrackerAddress, path: string, options: HttpRequest): Promise<HttpReply> {
-  const url = new URL(`${isHttps ? 'https' : 'http'}://${authority(host, port)}${path}`);
-  return httpRequest({ url }, { ...options, verifiesUrlHost: true });
-}
+type Request = (path: string, options: Omit<HttpRequest, 'signal'>) => Promise<HttpReply>;
 
 /** Runs a request under a time limit. @throws {CommandError} UNREACHABLE, UNTRUSTED, NOT_A_TRACKER */
 async function within<Result>(
-  at: string,
+  address: TrackerAddress,
   timeoutMs: number,
-  work: (signal: AbortSignal) => Promise<Result>,
+  work: (request: Request) => Promise<Result>,
 ): Promise<Result> {
+  const at = formatTracker(address);
+  const origin = `${address.isHttps ? 'https' : 'http'}://${authority(address.host, address.port)}`;
+  // Plain HTTP never uses a proxy, which could read its tokens.
+  const proxies = address.isHttps && (await import('./tracker-proxy.ts'));
+  const proxy = await proxies?.trackerProxy(new URL(origin));
   try {
-    return await withTimeLimits(Scope.root(), { timeoutMs }, work);
+    return await withTimeLimits(Scope.root(), { timeoutMs }, (signal) =>
+      work((path, options) => {
+        const url = new URL(origin + path);
+        const guard = async () => await proxy?.route(signal);
+        return httpRequest({ url }, { ...options, signal, guard, verifiesUrlHost: true });
+      }),
+    );
   } catch (error) {
     if (codeOf(error) === 'TOO_LARGE' || codeOf(error) === 'NO_REPLY') throw notATracker(at);
     const problem = `the tracker at ${at} ${(error as Error).message}`;
@@ -172,14 +182,24 @@ async function within<Result>(
         cause: error,
       });
     }
+    if (proxy) throw proxy.explain(error as Error);
     throw unreachable(at, ((error as Error).cause ?? error) as Error, timeoutMs);
   }
 }
 
-/** Returns the error that an instance sent; undefined if the reply is something else. */
-function refusal(at: string, json: unknown): CommandError | undefined {
-  const { data } = ErrorSchema.safeParse(json);
-  return data && new CommandError(data.error.code, `the tracker at ${at} replied: ${data.error.message}`);
+/** Returns the error for a reply that is not the expected one. */
+function errorIn(at: string, { status, body }: Answer): CommandError {
+  const { data } = ErrorSchema.safeParse(parseJson(body));
+  if (data) return new CommandError(data.error.code, `the tracker at ${at} replied: ${data.error.message}`);
+  if (!PROXY_FAILURES.has(status)) return notATracker(at);
+  const advice =
+    status === 407
+      ? 'it wants a login, so ask an instance directly with --tracker'
+      : 'check that the instance runs, and that the proxy can reach it';
+  return new CommandError(
+    'UNREACHABLE',
+    `a proxy in front of the tracker at ${at} replied with HTTP status ${status}; ${advice}`,
+  );
 }
 
 function unreachable(at: string, error: NodeJS.ErrnoException, timeoutMs: number): CommandError {

@@ -90,6 +90,15 @@ test('the design on the pages of a slave', { skip: browserMissing }, async (t) =
       await last.waitFor();
     });
 
+    await t.test('the pages say why the overview counts more peers than PEER_INFO has rows', async () => {
+      await page.getByText('The overview counts these rows as peers.').waitFor();
+      await page.getByText('A peer has one row here, even if it has several contents.').waitFor();
+      const rows = page.getByRole('table', { name: 'Rows of PEER_INFO' }).locator('tbody tr');
+      assert.equal(await rows.count(), 2);
+      await page.getByRole('link', { name: 'Overview' }).click();
+      await page.locator('.picture-peers', { hasText: /11 peers.*A peer with two contents counts twice/ }).waitFor();
+    });
+
     await t.test('while the election is replayed, the picture takes no counters from the present', async () => {
       await page.getByRole('link', { name: 'Overview' }).click();
       await card(master)

@@ -27,13 +27,14 @@ export function TablesPage() {
       ) : (
         <>
           <RowsCard of={peerInfo} purpose="The address of each peer">
-            <code>id</code> is computed from host and port.{' '}
+            A peer has one row here, even if it has several contents. <code>id</code> is computed from host and port.{' '}
             <span class="hide-below-tablet">
               <code>contents</code> counts the peer's rows in CONTENTS.
             </span>
           </RowsCard>
           <RowsCard of={contents} purpose="Which peer has which content">
-            <code>sha1</code> is the torrent's info hash, not the checksum of a file.{' '}
+            A peer has one row here for each of its contents. The overview counts these rows as peers. <code>sha1</code>{' '}
+            is the torrent's info hash, not the checksum of a file.{' '}
             <span class="hide-below-tablet">
               <code>left</code> is the number of bytes that the peer lacked when its announce was last stored.{' '}
               <code>last_seen</code> is that time, in seconds since the cluster was formed.

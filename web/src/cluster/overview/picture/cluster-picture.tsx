@@ -103,8 +103,11 @@ function Peers({ hasMaster, replies }: { hasMaster: boolean; replies: number | u
   return (
     <p class="picture-peers">
       <Icon name="peers" size={18} />
-      <b>{peers === undefined ? 'Peers' : formatPlural(peers, 'peer')}</b>{' '}
-      <span class="soft">{hasMaster ? rate : 'no replies'}</span>
+      <span>
+        <b>{peers === undefined ? 'Peers' : formatPlural(peers, 'peer')}</b> ·{' '}
+        <span class="soft">{hasMaster ? rate : 'no replies'}</span>
+        <small class="line soft">A peer with two contents counts twice.</small>
+      </span>
     </p>
   );
 }

@@ -15,9 +15,6 @@ const WARNING = /^(?:\S+: )?\d\d:\d\d:\d\d\.\d{3} warn +(?:\S+: )?\S+ /;
 const LATE_FOUNDER =
   /^(?:\S+: )?\d\d:\d\d:\d\d\.\d{3} warn +(?:\S+: )?waiting for \d more instances? to form the cluster /;
 
-/** Tests that wait for peers to expire choose an interval that causes this warning, and must expect it. */
-export const SHORT_INTERVAL_WARNING = /with --interval \d+, seeders that use libtorrent/;
-
 /** Returns what a process has written to stderr, without the warnings above. Every other warning stays. */
 export function withoutStalls(stderr: string): string {
   return stderr

@@ -3,7 +3,6 @@ import { describe, test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { onBothWays } from '../harness/both-ways.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
-import { SHORT_INTERVAL_WARNING } from '../harness/log-lines.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
@@ -57,7 +56,7 @@ describe('expiry', { concurrency: true }, () => {
         assert.equal((await client.announce({ infoHash: deserted })).leechers, 1);
       });
     },
-    { args, warning: SHORT_INTERVAL_WARNING },
+    { args },
   );
 
   test('peers do not expire while the instance is stopped, but do so after its restart', async () => {

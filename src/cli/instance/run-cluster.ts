@@ -19,6 +19,7 @@ import { type ClusterView, ClusterWatch } from './cluster-watch.ts';
 import { InstanceProcess } from './instance-process.ts';
 import { type Invitation, invitationLines, joiningCommand } from './lan-cluster.ts';
 import { announceUrls, pagesUrl } from './listening.ts';
+import { warnOfInterval } from './short-interval.ts';
 import { SuccessorWatch } from './successor-watch.ts';
 import { viewLines } from './view-lines.ts';
 
@@ -35,6 +36,8 @@ export interface ClusterPlan {
   readonly invitation: Invitation | undefined;
   /** How `up` was started. */
   readonly launch: Launch;
+  /** The value of `--interval`, in seconds. */
+  readonly interval: number;
   readonly json: boolean;
 }
 
@@ -111,6 +114,7 @@ class ClusterRun {
     this.#launchInstances(peerPages === undefined ? [] : ['--peer-pages', new URL('/', peerPages).href]);
     await Promise.all(this.#instances.map((instance) => this.#start(instance)));
     this.#welcome();
+    warnOfInterval(this.#plan);
     const { hosts, clientPort } = this.#instances[0].listening!;
     if (this.#plan.invitation) this.#successors = new SuccessorWatch({ host: hosts[0], port: clientPort });
     void this.#watchPeer();

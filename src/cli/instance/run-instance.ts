@@ -1,7 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { newToken } from '../../api/access/local-token.ts';
-import type { Launch } from '../../api/launch-schemas.ts';
 import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import type { Api, ApiOptions } from '../../api/tracker/server.ts';
 import { isLoopback, isWildcard } from '../../net/address.ts';
@@ -15,15 +14,13 @@ import { exitNow, guardExit } from '../exit-now.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { openLog } from '../terminal/log.ts';
 import { checkOptions } from './checked-options.ts';
-import { folderOfTracker, numberedFolders } from './instance-folders.ts';
+import { folderOfTracker } from './instance-folders.ts';
 import { dataFolderOf, hostsOf, memberPortOf, type SingleInstanceOptions } from './instance-options.ts';
-import { LAUNCH_VARIABLE } from './launch/own-launch.ts';
 import { OperatorFiles } from './operator-files.ts';
 import { publishInstance } from './publish-instance.ts';
 import { Reload } from './reload.ts';
 import { resolveConfiguration } from './resolve-configuration.ts';
 import { reportInstance } from './service-report.ts';
-import { intervalWarnings } from './short-interval.ts';
 
 /** A running instance, for the command that shows it. */
 export interface RunningInstance {
@@ -62,7 +59,6 @@ export async function runInstance(
   const files = await checkOptions(options, command);
   operatorFiles = new OperatorFiles(options);
   for (const warning of operatorFiles.warnings) logger.warn(warning);
-  if (!isLaterInstanceOfUp(dataDir)) for (const warning of intervalWarnings(options.interval)) logger.warn(warning);
   await waitForNetwork(options, logger);
   const start = { command, files, folder: dataDir, logging: logger.settings };
   const { configuration, api: apiSettings } = resolveConfiguration(options, start);
@@ -103,13 +99,6 @@ export async function runInstance(
   }
   logger.info('stopped');
   if (failure !== undefined) throw instanceError(failure);
-}
-
-/** `up` shows the logs of all its instances, so only the first one warns of an option that they share. */
-function isLaterInstanceOfUp(dataDir: string): boolean {
-  const told = process.env[LAUNCH_VARIABLE];
-  const folder = told && (JSON.parse(told) as Launch).up?.folder;
-  return folder !== undefined && numberedFolders(folder).indexOf(dataDir) > 0;
 }
 
 /** Waits while 0.0.0.0 stands only for loopback although others must connect. A new instance would found a cluster of its own. */

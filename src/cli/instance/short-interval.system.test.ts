@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSwarmkeeper, startSwarmkeeper } from '../../../test/harness/start-swarmkeeper.ts';
+import { runSwarmkeeper, SwarmkeeperProcess, temporaryFolder } from '../../../test/harness/start-swarmkeeper.ts';
+import { formatGroup, testNetwork } from '../../../test/harness/test-network.ts';
 
 test('--check warns of an interval below the value that it recommends', async () => {
   const check = (seconds: string) => runSwarmkeeper(['tracker', '--check', '--interval', seconds]);
@@ -11,13 +12,26 @@ test('--check warns of an interval below the value that it recommends', async ()
   assert.deepEqual([short.code, short.stdout], [0, safe.stdout]);
 });
 
-for (const [command, ...args] of [['tracker'], ['up', '--instances', '1'], ['up', '--instances', '3']] as const) {
-  test(`${[command, ...args].join(' ')} warns once of a short interval, and only on stderr`, async () => {
-    await using running = await startSwarmkeeper({ command, args: [...args, '--interval', '30'] });
-    if (args.at(-1) === '3')
-      await running.process.until('a master', () => /"event":"master"/.test(running.process.stdout));
-    const { stdout, stderr } = await running.stop();
-    assert.equal(stderr.match(/use --interval 180 or more/g)?.length, 1, stderr);
-    assert.doesNotMatch(stdout, /libtorrent/);
+for (const command of ['tracker', 'up']) {
+  test(`${command} warns once of a short interval: people on stderr, and programs by an event`, async () => {
+    for (const format of [[], ['--json']]) {
+      await using folder = await temporaryFolder();
+      const { group, memberGroup } = testNetwork();
+      const place = ['--port', '0', '--group', formatGroup(group), '--member-group', formatGroup(memberGroup)];
+      await using running = new SwarmkeeperProcess([
+        command,
+        ...place,
+        '--data',
+        folder.path,
+        '--interval',
+        '30',
+        ...format,
+      ]);
+      await running.until('it warns', () => (running.stdout + running.stderr).includes('libtorrent'));
+      running.kill('SIGTERM');
+      const { stdout, stderr } = await running.ended();
+      const counts = [stdout, stderr].map((text) => text.match(/use --interval 180 or more/g)?.length ?? 0);
+      assert.deepEqual(counts, format.length > 0 ? [1, 0] : [0, 1], stdout + stderr);
+    }
   });
 }

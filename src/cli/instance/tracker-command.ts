@@ -2,7 +2,7 @@ import { printError, printLine } from '../terminal/output.ts';
 import { checkOptions } from './checked-options.ts';
 import { singleInstanceCommand } from './instance-options.ts';
 import { printListening, printWelcome } from './listening.ts';
-import { intervalWarnings } from './short-interval.ts';
+import { intervalWarnings, warnOfInterval } from './short-interval.ts';
 
 export function trackerCommand() {
   return singleInstanceCommand('tracker')
@@ -29,6 +29,7 @@ export function trackerCommand() {
       await runInstance(options, command, (instance) => {
         if (options.json) printListening(instance);
         else printWelcome(instance);
+        warnOfInterval(options);
       });
     });
 }

@@ -173,7 +173,7 @@ async function planOf(options: UpOptions, invocation: Invocation): Promise<Clust
     instanceOptions: count > 1 ? [] : null,
   };
   const launch = { ...ownLaunch(invocation, { cluster, data }), up };
-  return { cluster, group, data, instances, peer, joins: others, invitation, launch, json };
+  return { cluster, group, data, instances, peer, joins: others, invitation, launch, interval: options.interval, json };
 }
 
 function invitationOf({ keyFile, transport, engine }: UpOptions, command: CommandUnknownOpts): Invitation {

@@ -9,7 +9,13 @@ const LATE_SECONDS = 15;
 const SAFE_SECONDS = Math.ceil((LIBTORRENT_SECONDS + LATE_SECONDS) / (LIFETIME_INTERVALS - TOUCH_SHARE_OF_INTERVAL));
 
 /** Tells people on stderr. Programs get an event instead, because they may take any line there for a failure. */
-export function warnOfInterval({ interval, json }: { readonly interval: number; readonly json?: boolean }): void {
+export function warnOfInterval({
+  interval,
+  json,
+}: {
+  readonly interval: number;
+  readonly json?: boolean | undefined;
+}): void {
   for (const message of intervalWarnings(interval)) {
     if (json) printJson({ event: 'short-interval', message });
     else printError(`warning: ${message}`);

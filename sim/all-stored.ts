@@ -5,7 +5,8 @@ import type { Checker, Observed } from './checker.ts';
 
 /**
  * Checks rule 12 for one process with the commit rule `all`. Whatever it commits as the master is on the disk of every voter that it does not
- * report as left out. And it leaves a voter out only if that one has died, or was silent or behind for the stated time.
+ * report as left out. And it leaves a voter out only if that one has died, or was silent or behind for the stated time. That time is
+ * shorter for a voter that it reports as unsteady.
  */
 export class AllStored {
   private readonly seen: Observed;
@@ -28,8 +29,9 @@ export class AllStored {
     const { core } = this.seen;
     if (event.type === 'died') this.dead.add(event.member);
     if (core.role !== 'master') return;
-    this.noteCurrentVoters();
+    // A slow voter may be left out with the very acknowledgement that makes it current.
     for (const id of core.leftOut) if (!this.leftOut.includes(id)) this.requireReason(id);
+    this.noteCurrentVoters();
     this.leftOut = core.leftOut;
     if (core.commitIndex > commitBefore) this.requireStored();
   }
@@ -44,7 +46,8 @@ export class AllStored {
 
   private requireReason(id: MemberId): void {
     const ms = this.seen.clock() - (this.currentAt.get(id) ?? this.startedAt);
-    if (this.dead.has(id) || ms >= this.patienceMs) return;
+    const isUnsteady = this.seen.core.unsteady.some((voter) => voter.id === id);
+    if (this.dead.has(id) || ms >= (isUnsteady ? DEFAULT_TIMING.lateMs : this.patienceMs)) return;
     this.checker.fail('left-out-early', `${this.seen.label} leaves out ${id}, which had everything ${ms} ms ago`);
   }
 

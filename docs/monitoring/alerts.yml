@@ -35,6 +35,23 @@ groups:
           summary: "The instance {{ $labels.name }} reports the problem {{ $labels.problem }}"
           description: "`swarmkeeper status` explains it and says what to do."
 
+      # The next two alerts concern only `--commit all`. A dead voter has an alert of its own.
+      - alert: SwarmkeeperVoterLeftOut
+        expr: max by (job, name, id) (swarmkeeper_member_left_out * swarmkeeper_member_alive) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Changes do not wait for the voter {{ $labels.name }}
+          description: Its disk may lack acknowledged changes. `swarmkeeper status` says what to check.
+
+      - alert: SwarmkeeperVoterUnsteady
+        expr: max by (job, name, id) (swarmkeeper_member_unsteady) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The voter {{ $labels.name }} keeps failing
+          description: It is too slow, stalls or crashes, so the master keeps leaving it out. `swarmkeeper status` says what to check.
+
       - alert: SwarmkeeperDataDiffers
         expr: increase(swarmkeeper_member_diverged_total[10m]) > 0
         labels: { severity: critical }

@@ -78,7 +78,7 @@ const CODECS: readonly Codec[] = [
     rewrite: (bytes) => handshake.encodePulse(handshake.decodePulse(bytes)),
   },
   {
-    sample: (random) => encodeProblems(random.pick([[], ['disk-hangs'], ['not-serving', 'older-data']])),
+    sample: (random) => encodeProblems(random.pick([[], ['disk-hangs'], ['not-serving', 'disk-slow']])),
     rewrite: (bytes) => encodeProblems(decodeProblems(bytes)),
   },
   {
@@ -90,6 +90,11 @@ const CODECS: readonly Codec[] = [
       encodeCommitReport({
         rule: 'all',
         leftOut: Array(random.integer(0, 3)).fill('01234567-89ab-4def-8123-456789abcdef'),
+        unsteady: Array(random.integer(0, 3)).fill({
+          id: '01234567-89ab-4def-8123-456789abcdef',
+          cause: 'slow',
+          holdMs: 10_000,
+        }),
       }),
     rewrite: (bytes) => encodeCommitReport(decodeCommitReport(bytes)),
   },

@@ -56,7 +56,7 @@ export const MemberSchema = z
     // Older instances do not send this field; newer ones may send other kinds of problems.
     problems: z.array(z.string()).default([]).meta({
       description:
-        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full',
+        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full, disk-slow, main-thread-hangs',
     }),
     supportedLevel: count
       .nullable()
@@ -68,6 +68,18 @@ export const MemberSchema = z
     isLeftOut: z.boolean().optional().meta({
       description: 'With the commit rule `all`: true while changes do not wait for this voter, until it has caught up',
     }),
+    unsteady: z
+      .object({
+        cause: z.string().meta({ description: 'Why it last failed: slow, silent or died' }),
+        holdMs: count.meta({
+          description: 'How long it must be steady before changes wait for it again, in milliseconds',
+        }),
+      })
+      .optional()
+      .meta({
+        description:
+          'With the commit rule `all`: present while this voter keeps failing, also between two failures. Since release 0.8.0',
+      }),
     connection: z.string().nullable().default(null).meta({
       description:
         'How the instance that answered is connected to it: multicast, unicast, broker or etcd; null if it is not, or is the same instance',

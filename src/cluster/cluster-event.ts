@@ -1,3 +1,4 @@
+import type { FailureCause } from './consensus/voter-record.ts';
 import type { MemberId, MemberProblem } from './replicated-log.ts';
 
 /** Maximum number of events that an instance remembers. */
@@ -79,11 +80,15 @@ export type Happening =
   | { readonly kind: 'promoted'; readonly member: EventMember }
   /** `hasSuccessor`: a living member has the same name, as after the replacement of a disk. */
   | { readonly kind: 'demoted' | 'removed'; readonly member: EventMember; readonly hasSuccessor?: true }
-  /** With the commit rule `all`: changes no longer wait for `member`. `stopped`: it was stopped in an orderly way. */
+  /**
+   * With the commit rule `all`: changes no longer wait for `member`. `stopped`: it was stopped in an orderly way. The other causes come
+   * with `holdMs`: it keeps failing, and must be steady for that long.
+   */
   | {
       readonly kind: 'left-out';
       readonly member: EventMember;
-      readonly cause?: 'stopped';
+      readonly cause?: 'stopped' | FailureCause;
+      readonly holdMs?: number;
       readonly hasSuccessor?: true;
     }
   /** They wait for it again. */
@@ -144,7 +149,7 @@ export function eventText(event: ClusterEvent): string {
     case 'removed':
       return `${who} was removed from the cluster`;
     case 'left-out':
-      return `${who} is left out: changes do not wait for it until it has caught up`;
+      return `${who} is left out: changes do not wait for it until it has ${event.holdMs === undefined ? 'caught up' : `been steady for ${shownMs(event.holdMs)}`}`;
     case 'caught-up':
       return `${who} has caught up: changes wait for it again`;
     case 'problem':
@@ -194,6 +199,9 @@ const PROBLEMS: Readonly<Record<MemberProblem, string>> = {
     'sees that etcd has used 70 % of its quota: let etcd compact (--auto-compaction-retention), or raise its --quota-backend-bytes',
   'memory-low': 'has used 70 % of its memory limit: give it more memory before new peers must wait',
   'memory-full': 'has used 80 % of its memory limit, so new peers must wait: give it more memory',
+  'disk-slow': 'has a slow disk: check the disk, and what else uses it',
+  'main-thread-hangs':
+    'does not serve its API and pages because its main thread hangs: restart it if it does not recover',
 };
 
 const RECOVERIES: Readonly<Record<MemberProblem, string>> = {
@@ -205,6 +213,8 @@ const RECOVERIES: Readonly<Record<MemberProblem, string>> = {
   'etcd-filling': 'sees that etcd has enough room again',
   'memory-low': 'has enough memory again',
   'memory-full': 'has memory for new peers again',
+  'disk-slow': 'has a fast disk again',
+  'main-thread-hangs': 'serves its API and pages again',
 };
 
 function afterLoss(ms: number | undefined): string {

@@ -1,5 +1,6 @@
 import { CodedError } from '../runtime/coded-error.ts';
 import type { CommitRule } from './consensus/commit-rule.ts';
+import type { UnsteadyVoter } from './consensus/voter-record.ts';
 
 /**
  * The only interface between the tracker and the cluster: a log of opaque batches. Each batch is committed once, in one
@@ -134,16 +135,24 @@ export type MemberConnection = 'multicast' | 'unicast' | 'broker' | 'etcd';
  * - `etcd-filling`: etcd has used most of its quota.
  * - `memory-low`: it has used most of its memory limit.
  * - `memory-full`: it has no room for more data. This comes in addition to `memory-low`.
+ * - `disk-slow`: the writes to its disk keep taking long.
+ * - `main-thread-hangs`: the thread that serves the API and the pages is stalled.
  */
-export type MemberProblem =
-  | 'disk-hangs'
-  | 'not-serving'
-  | 'older-data'
-  | 'old-program'
-  | 'etcd-full'
-  | 'etcd-filling'
-  | 'memory-low'
-  | 'memory-full';
+export type MemberProblem = (typeof MEMBER_PROBLEMS)[number];
+
+/** The position is the bit on the wire: append only. */
+export const MEMBER_PROBLEMS = [
+  'disk-hangs',
+  'not-serving',
+  'older-data',
+  'old-program',
+  'etcd-full',
+  'etcd-filling',
+  'memory-low',
+  'memory-full',
+  'disk-slow',
+  'main-thread-hangs',
+] as const;
 
 export const MEMORY_LEVELS = ['enough', 'low', 'full'] as const;
 export type MemoryLevel = (typeof MEMORY_LEVELS)[number];
@@ -208,6 +217,8 @@ export interface ClusterStatus {
   readonly isJoining?: boolean;
   /** The voters that a master with the commit rule `all` has left out, until they have caught up. */
   readonly leftOut?: readonly MemberId[];
+  /** The voters that such a master has left out repeatedly, until it has forgiven them. */
+  readonly unsteady?: readonly UnsteadyVoter[];
   readonly members: readonly MemberStatus[];
 }
 

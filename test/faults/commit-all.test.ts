@@ -52,7 +52,8 @@ function playFaults(t: TestContext, args: readonly string[]): Promise<void> | un
 
     'the disk of a slave hangs: the same, although the slave is alive': async (stage) => {
       const master = await stage.master();
-      const victim = await stage.slave();
+      // The slave of the last scene would stay out for a while after a second failure.
+      const victim = stage.alive.findLast((each) => each !== master)!;
       {
         await using _frozen = await disks.get(victim.name)!.freeze();
         await changeWithout(master, victim);

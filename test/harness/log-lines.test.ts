@@ -24,7 +24,8 @@ function messagesOf(cause: MemberProblem): string[] {
   return happenings.map((happening) => eventText({ ...happening, id: 1, at: 0, term: 1 }));
 }
 
-const stalls = [...messagesOf('disk-hangs'), ...messagesOf('not-serving'), `${waitingText(1)} films`];
+const problems: MemberProblem[] = ['disk-hangs', 'disk-slow', 'not-serving', 'main-thread-hangs'];
+const stalls = [...problems.flatMap(messagesOf), `${waitingText(1)} films`];
 
 test('warnings of a slow disk, a stalled thread or a late founder are left out, in every format', () => {
   const lines = stalls.flatMap((message) => linesOf(WARN, message));

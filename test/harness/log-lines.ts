@@ -6,6 +6,10 @@ const STALLS = [
   'can write to its disk again after',
   'does not answer clients because its serving thread hangs:',
   'answers clients again after',
+  'has a slow disk:',
+  'has a fast disk again after',
+  'does not serve its API and pages because its main thread hangs:',
+  'serves its API and pages again after',
 ];
 
 /** The start of a warning about a member: time, level, scope and the member's name. `up` puts the name of the instance before it. */

@@ -51,6 +51,44 @@ tests:
               summary: The instance vm-2 is dead
               description: Start it again, or replace it by starting another instance with an empty data folder.
 
+  - name: a voter that stays left out or keeps failing is named, but not one that restarts or is dead
+    interval: 30s
+    input_series:
+      - { series: 'swarmkeeper_member_left_out{job="films", instance="a", id="1", name="slow"}', values: "1x20" }
+      - { series: 'swarmkeeper_member_alive{job="films", instance="a", id="1", name="slow"}', values: "1x20" }
+      - {
+          series: 'swarmkeeper_member_left_out{job="films", instance="a", id="2", name="stalling"}',
+          values: "0 1 0 1 0 1 0 1 0 1 0",
+        }
+      - { series: 'swarmkeeper_member_alive{job="films", instance="a", id="2", name="stalling"}', values: "1x20" }
+      - {
+          series: 'swarmkeeper_member_unsteady{job="films", instance="a", id="2", name="stalling"}',
+          values: "0x2 1x17",
+        }
+      - {
+          series: 'swarmkeeper_member_left_out{job="films", instance="a", id="3", name="restarted"}',
+          values: "0x8 1 1 0x9",
+        }
+      - { series: 'swarmkeeper_member_alive{job="films", instance="a", id="3", name="restarted"}', values: "1x20" }
+      - { series: 'swarmkeeper_member_unsteady{job="films", instance="a", id="3", name="restarted"}', values: "0x20" }
+      - { series: 'swarmkeeper_member_left_out{job="films", instance="a", id="4", name="dead"}', values: "1x20" }
+      - { series: 'swarmkeeper_member_alive{job="films", instance="a", id="4", name="dead"}', values: "0x20" }
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: SwarmkeeperVoterLeftOut
+        exp_alerts:
+          - exp_labels: { severity: warning, job: films, id: "1", name: slow }
+            exp_annotations:
+              summary: Changes do not wait for the voter slow
+              description: Its disk may lack acknowledged changes. `swarmkeeper status` says what to check.
+      - eval_time: 5m
+        alertname: SwarmkeeperVoterUnsteady
+        exp_alerts:
+          - exp_labels: { severity: warning, job: films, id: "2", name: stalling }
+            exp_annotations:
+              summary: The voter stalling keeps failing
+              description: It is too slow, stalls or crashes, so the master keeps leaving it out. `swarmkeeper status` says what to check.
+
   - name: a slow disk is named
     interval: 1m
     input_series:

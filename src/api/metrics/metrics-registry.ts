@@ -1,5 +1,5 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import type { ClusterStatus, MemberProblem, MemberStatus } from '../../cluster/replicated-log.ts';
+import { type ClusterStatus, MEMBER_PROBLEMS, type MemberStatus } from '../../cluster/replicated-log.ts';
 import { programVersion } from '../../runtime/program-version.ts';
 import { visibleText } from '../../runtime/text/visible-text.ts';
 import { COUNTERS, type CounterName } from '../../tracker/base/counter-names.ts';
@@ -122,16 +122,30 @@ function registerCluster(registry: Registry, tracker: Tracker): void {
     collect() {
       this.reset();
       for (const { id, name, problems = [] } of tracker.status().members) {
-        for (const problem of PROBLEMS) this.set({ id, name, problem }, Number(problems.includes(problem)));
+        for (const problem of MEMBER_PROBLEMS) this.set({ id, name, problem }, Number(problems.includes(problem)));
       }
     },
   });
-  const perMember: readonly { name: string; help: string; value: (member: MemberStatus) => number }[] = [
+  const perMember: readonly {
+    name: string;
+    help: string;
+    value: (member: MemberStatus, status: ClusterStatus) => number;
+  }[] = [
     { name: 'member_alive', help: '1 while the member is alive', value: ({ alive }) => Number(alive) },
     {
       name: 'member_lag_entries',
       help: 'log entries that the member is behind the master',
       value: ({ lag }) => safeNumber(lag),
+    },
+    {
+      name: 'member_left_out',
+      help: '1 while changes do not wait for this voter, although the commit rule is all',
+      value: ({ id }, { leftOut = [] }) => Number(leftOut.includes(id)),
+    },
+    {
+      name: 'member_unsteady',
+      help: '1 while this voter keeps failing under the commit rule all, also between two failures',
+      value: ({ id }, { unsteady = [] }) => Number(unsteady.some((voter) => voter.id === id)),
     },
   ];
   for (const { name, help, value } of perMember) {
@@ -142,8 +156,10 @@ function registerCluster(registry: Registry, tracker: Tracker): void {
       registers: [registry],
       collect() {
         this.reset();
-        for (const member of tracker.status().members)
-          this.set({ id: member.id, name: visibleText(member.name) }, value(member));
+        const status = tracker.status();
+        for (const member of status.members) {
+          this.set({ id: member.id, name: visibleText(member.name) }, value(member, status));
+        }
       },
     });
   }
@@ -167,7 +183,13 @@ function registerEvents(registry: Registry, tracker: Tracker): void {
     help: 'how often a member had different data than the master at the same log entry, which must never happen',
     registers: [registry],
   });
+  const exclusions = new Counter({
+    name: 'swarmkeeper_voter_exclusions_total',
+    help: 'how often this instance saw a voter left out under the commit rule all, except after an orderly stop',
+    registers: [registry],
+  });
   tracker.onEvent((event) => {
+    if (event.kind === 'left-out' && event.cause !== 'stopped') exclusions.inc();
     if (event.kind === 'serving' && event.ms !== undefined) histogram.observe({ cause: event.cause }, event.ms / 1_000);
     if (event.kind === 'diverged') diverged.inc();
   });
@@ -206,17 +228,6 @@ const GAUGES: readonly { name: string; help: string; value: (metrics: TrackerMet
     help: 'log entries not yet written to the SQLite tables',
     value: (m) => safeNumber(m.tablesLag),
   },
-];
-
-const PROBLEMS: readonly MemberProblem[] = [
-  'disk-hangs',
-  'not-serving',
-  'older-data',
-  'old-program',
-  'etcd-full',
-  'etcd-filling',
-  'memory-low',
-  'memory-full',
 ];
 
 /** `udpBadConnectionId` -> `udp_bad_connection_id`. */

@@ -1,7 +1,7 @@
 import type { ClusterStatus } from '../../cluster/replicated-log.ts';
 import { parseLaunch } from '../parse-launch.ts';
 import { safeNumber } from '../safe-number.ts';
-import type { Cluster } from '../schemas.ts';
+import type { Cluster, Member } from '../schemas.ts';
 
 /**
  * Converts the cluster's status to the JSON of the API.
@@ -29,6 +29,7 @@ export function clusterJson(status: ClusterStatus, masterSince: number | null = 
       launch: parseLaunch(member.launch),
       problems: [...(member.problems ?? [])],
       ...(status.leftOut?.includes(member.id) && { isLeftOut: true }),
+      ...unsteadyJson(status, member.id),
       supportedLevel: member.supportedLevel ?? null,
       connection: member.connection ?? null,
       roundTripMs: member.roundTripMs === undefined ? null : Math.round(member.roundTripMs * 10) / 10,
@@ -36,6 +37,11 @@ export function clusterJson(status: ClusterStatus, masterSince: number | null = 
       lag: safeNumber(member.lag),
     })),
   };
+}
+
+function unsteadyJson({ unsteady = [] }: ClusterStatus, member: string): Pick<Member, 'unsteady'> {
+  const voter = unsteady.find(({ id }) => id === member);
+  return voter === undefined ? {} : { unsteady: { cause: voter.cause, holdMs: voter.holdMs } };
 }
 
 /** Returns the cluster for a client that must not learn the paths and options on its machines. */

@@ -110,6 +110,8 @@ function* aboutProblems(cluster: KnownCluster, tracker: string): Iterable<Cluste
   }
   for (const member of members) {
     for (const problem of member.problems.filter((each) => !(each in SHARED_PROBLEMS))) {
+      // One warning is enough for one disk.
+      if (problem === 'disk-slow' && member.problems.includes('disk-hangs')) continue;
       const { cause, advice } = problemOf(problem, member, cluster, tracker);
       yield { kind: 'problem', cause: phrase`${named(member)} ${cause}`, advice };
     }
@@ -175,6 +177,16 @@ function problemOf(problem: string, member: Member, cluster: KnownCluster, track
       return {
         cause: 'does not answer clients because its serving thread hangs',
         advice: howToRestart(member, cluster.members),
+      };
+    case 'disk-slow':
+      return {
+        cause: 'has a slow disk',
+        advice: phrase`check the disk, and what else uses it. If it must be replaced, ${adviceForBadData(member, cluster, tracker)}`,
+      };
+    case 'main-thread-hangs':
+      return {
+        cause: 'does not serve its API and pages because its main thread hangs',
+        advice: phrase`${howToRestart(member, cluster.members)}. If it does not stop, kill its process`,
       };
     case 'older-data':
       return {

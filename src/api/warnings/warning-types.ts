@@ -14,6 +14,7 @@ export interface ClusterWarning {
     | 'handshakes'
     | 'lagging'
     | 'left-out'
+    | 'unsteady'
     | 'commit-rules'
     | 'releases'
     | 'earlier-cluster'

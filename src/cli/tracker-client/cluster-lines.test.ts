@@ -199,3 +199,30 @@ test('warns of a living voter that is left out, and of different commit rules', 
   assert.match(rules, /start three with .?--commit all/);
   assert.deepEqual(rest, []);
 });
+
+test('warns once of an unsteady voter, also between two failures', () => {
+  const base = clusterJson(new MemoryTracker().status());
+  const own = { ...base.members[0], commit: 'all' as const };
+  const members = [
+    own,
+    { ...own, id: 'b', name: 'two', isLeftOut: true, unsteady: { cause: 'slow', holdMs: 20_000 } },
+    { ...own, id: 'c', name: 'three', unsteady: { cause: 'silent', holdMs: 10_000 } },
+  ];
+  const [held, returned, ...rest] = clusterWarnings({ ...base, commit: 'all', members });
+  assert.match(held, /^two is left out because it keeps storing changes too late: check its disk.* 20 seconds$/);
+  assert.match(returned, /^three was left out because it kept stalling/);
+  assert.deepEqual(rest, []);
+});
+
+test('names a member whose disk is slow or whose main thread hangs, and warns once of one disk', () => {
+  const base = clusterJson(new MemoryTracker().status());
+  const causesOf = (...problems: string[]) => {
+    const members = [{ ...base.members[0], name: 'one', problems }];
+    return clusterWarnings({ ...base, members }).map((warning) => warning.split(':')[0]);
+  };
+  assert.deepEqual(causesOf('disk-slow', 'main-thread-hangs'), [
+    'one has a slow disk',
+    'one does not serve its API and pages because its main thread hangs',
+  ]);
+  assert.deepEqual(causesOf('disk-hangs', 'disk-slow'), ['one is waiting for its disk']);
+});

@@ -9,6 +9,8 @@ interface Known {
   heardAt: number;
   /** Its process was reported dead. */
   dead: boolean;
+  /** Its process announced its end. */
+  hasStopped: boolean;
 }
 
 /**
@@ -71,10 +73,13 @@ export class Admission {
   }
 
   /** @returns whether the accepted incarnation has died */
-  died(member: MemberId, boot: number): boolean {
+  died(member: MemberId, boot: number, hasStopped = false): boolean {
     const known = this.known.get(member);
     if (known === undefined) this.absent.add(member);
-    else if (known.boot === boot) known.dead = true;
+    else if (known.boot === boot) {
+      known.dead = true;
+      known.hasStopped ||= hasStopped;
+    }
     this.reconsider();
     return known === undefined || known.boot === boot;
   }
@@ -87,6 +92,11 @@ export class Admission {
   /** Whether the last process of this member was reported dead. */
   isDead(member: MemberId): boolean {
     return this.known.get(member)?.dead ?? this.absent.has(member);
+  }
+
+  /** Whether the last process of this member ended in an orderly way. */
+  hasStopped(member: MemberId): boolean {
+    return this.known.get(member)?.hasStopped ?? false;
   }
 
   /** When any message or keepalive of the member last arrived. The start of this run counts too. */
@@ -173,7 +183,7 @@ export class Admission {
       if (!admits || !this.mayReplace(known, boot)) return false;
     }
     if (known === undefined || known.boot !== boot || known.nonce !== nonce) {
-      this.known.set(member, { boot, nonce, heardAt: this.state.now, dead: false });
+      this.known.set(member, { boot, nonce, heardAt: this.state.now, dead: false, hasStopped: false });
       this.absent.delete(member);
     } else {
       known.heardAt = this.state.now;

@@ -56,6 +56,11 @@ export interface Timing {
   readonly evenVotersMs: number;
   /** With the commit rule `all`: how long the master waits for a voter that is silent or lacks an entry, see `AllReady`. */
   readonly leaveOutMs: number;
+  /**
+   * A voter that stores an entry this long after a majority is late. An HTTP announce may wait for two commits, and is refused after two
+   * seconds.
+   */
+  readonly lateMs: number;
 }
 
 /** Limits for everything that could grow. */
@@ -104,6 +109,7 @@ export const DEFAULT_TIMING: Timing = {
   diskOverdueMs: 2_000,
   handOverPauseMs: 5_000,
   leaveOutMs: 1_000,
+  lateMs: 700,
 };
 
 /** How often a member wants a tick while it waits for something that has no deadline. */

@@ -28,6 +28,7 @@ import { SnapshotSender } from './snapshot-sender.ts';
 import { State } from './state.ts';
 import type { Transfer } from './transfer.ts';
 import { trimLog } from './trimming.ts';
+import type { UnsteadyVoter } from './voter-record.ts';
 
 export interface CoreOptions {
   readonly cluster: ClusterId;
@@ -170,6 +171,11 @@ export class Core {
     return this.allReady?.leftOut ?? NOBODY;
   }
 
+  /** See `AllReady.unsteady`. Only meaningful while this member is the master. */
+  get unsteady(): readonly UnsteadyVoter[] {
+    return this.allReady?.unsteady ?? NOBODY;
+  }
+
   get role(): Role {
     return this.state.role;
   }
@@ -237,7 +243,7 @@ export class Core {
         trimLog(this.state, event.index, this.replication, this.snapshotSender);
         return;
       case 'died':
-        if (this.admission.died(event.member, event.boot) && !this.admission.muted) {
+        if (this.admission.died(event.member, event.boot, event.hasStopped) && !this.admission.muted) {
           this.election.gone(event.member);
           if (event.member === this.state.master && this.state.role !== 'master') this.election.masterDied();
         }
@@ -510,7 +516,7 @@ export class Core {
   }
 }
 
-const NOBODY: readonly MemberId[] = [];
+const NOBODY: readonly never[] = [];
 
 /** Whether the message shows that its sender is not the master of `term`: it has restarted, or it is looking for a master itself. */
 function showsNoMaster(message: Message, term: number): boolean {

@@ -14,9 +14,9 @@ export type Event =
   | { readonly type: 'applied'; readonly index: number }
   /**
    * The process of this incarnation is certainly dead: its connection was closed or refused. Silence is not enough. `boot` is
-   * the last boot count that was heard, or any number if there was none.
+   * the last boot count that was heard, or any number if there was none. `hasStopped`: it ended in an orderly way.
    */
-  | { readonly type: 'died'; readonly member: MemberId; readonly boot: number }
+  | { readonly type: 'died'; readonly member: MemberId; readonly boot: number; readonly hasStopped?: boolean }
   /** A keepalive of this incarnation arrived. */
   | { readonly type: 'heard'; readonly member: MemberId; readonly boot: number; readonly nonce: number }
   /** Hand mastership to `to`, or to the voter with the longest log if it is null. */

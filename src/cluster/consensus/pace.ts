@@ -99,6 +99,7 @@ function extended(near: Timing, roundTripMs: number): Timing {
     duplicateStopMs: near.duplicateStopMs + 4 * roundTripMs,
     establishedStopMs: near.establishedStopMs + 4 * roundTripMs,
     leaveOutMs: near.leaveOutMs + 2 * roundTripMs,
+    lateMs: near.lateMs + 2 * roundTripMs,
     resendMs: near.resendMs + 2 * roundTripMs,
   };
 }

@@ -204,15 +204,17 @@ export class EventRecorder {
   }
 
   /** Records the voters that the master has left out, or waits for again. */
-  awaited({ master, members, leftOut = [] }: ClusterStatus, now: number): void {
+  awaited({ master, members, leftOut = [], unsteady = [] }: ClusterStatus, now: number): void {
     const isInForce = members.some(({ id, commit }) => id === master && commit === 'all');
     if (!isInForce) return;
     for (const { id, voter } of members) {
       if (!voter) this.#leftOut.delete(id);
       else if (leftOut.includes(id) && !this.#leftOut.has(id)) {
         this.#leftOut.add(id);
+        const record = unsteady.find((each) => each.id === id);
+        const hold = record && { cause: record.cause, holdMs: record.holdMs };
         const isStopped = this.#gone.get(id) === 'left';
-        this.#emit({ kind: 'left-out', ...this.#outgoing(id), ...(isStopped && { cause: 'stopped' }) }, now);
+        this.#emit({ kind: 'left-out', ...this.#outgoing(id), ...hold, ...(isStopped && { cause: 'stopped' }) }, now);
       } else if (!leftOut.includes(id) && this.#leftOut.delete(id)) {
         this.#emit({ kind: 'caught-up', member: this.#named(id) }, now);
       }

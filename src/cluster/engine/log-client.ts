@@ -1,4 +1,4 @@
-import type { MessagePort } from 'node:worker_threads';
+import { isMainThread, type MessagePort } from 'node:worker_threads';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { SharedLatencies } from '../../runtime/latency.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
@@ -427,6 +427,7 @@ export class LogClient implements ReplicatedLog {
   }
 
   #newStatus(status: ClusterStatus): void {
+    if (isMainThread) this.#shared.mainBeats++;
     const old = this.#status;
     this.#status = status;
     if (old.role !== status.role || old.term !== status.term || old.master !== status.master) {
@@ -439,6 +440,7 @@ export class LogClient implements ReplicatedLog {
   #stop(reason: Error): void {
     if (this.#end) return;
     this.#end = reason;
+    if (isMainThread) this.#shared.mainBeats = 0n;
     this.#proposals.stop(reason);
     for (const transfer of this.#transfers.values()) transfer.reject(reason);
     for (const removal of this.#removals.values()) removal.reject(reason);

@@ -152,12 +152,13 @@ export interface OpenedLog {
  * - `receivedIndex`, `storedIndex`: the last entry in this instance's log, and the last one on its disk. Both are 0 if etcd keeps the log.
  * - `beats`: incremented by the thread that answers clients while it runs; 0 while it does not answer yet or is loading.
  * - `memory`: how much memory the instance has left, as that thread reports it.
+ * - `mainBeats`: incremented by the main thread for each status that it reads; 0 while it is not connected.
  */
 export class SharedLogNumbers {
   readonly buffer: SharedArrayBuffer;
   readonly #numbers: BigInt64Array;
 
-  constructor(buffer = new SharedArrayBuffer(9 * BigInt64Array.BYTES_PER_ELEMENT)) {
+  constructor(buffer = new SharedArrayBuffer(10 * BigInt64Array.BYTES_PER_ELEMENT)) {
     this.buffer = buffer;
     this.#numbers = new BigInt64Array(buffer);
   }
@@ -233,6 +234,14 @@ export class SharedLogNumbers {
 
   set memory(level: MemoryLevel) {
     Atomics.store(this.#numbers, 8, BigInt(MEMORY_LEVELS.indexOf(level)));
+  }
+
+  get mainBeats(): bigint {
+    return Atomics.load(this.#numbers, 9);
+  }
+
+  set mainBeats(count: bigint) {
+    Atomics.store(this.#numbers, 9, count);
   }
 }
 

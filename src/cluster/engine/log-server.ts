@@ -16,6 +16,7 @@ import {
   SharedLogNumbers,
   TRIM_SLICE_ENTRIES,
 } from './log-messages.ts';
+import { MainThreadWatch } from './main-thread-watch.ts';
 import { MessageFlow, ownBytes } from './message-flow.ts';
 import { SubscriberProgress } from './subscriber-progress.ts';
 import { WantedMessages } from './wanted-messages.ts';
@@ -33,6 +34,7 @@ export class LogServer {
   readonly #engine: LogEngine;
   readonly #shared = new SharedLogNumbers();
   readonly #diskLatencies: SharedLatencies;
+  readonly #mainThread = new MainThreadWatch(performance.now());
   readonly #connections = new Set<Connection>();
   /** Snapshots in progress. The engine asks for one at a time. */
   readonly #snapshots = new Map<number, SnapshotRequest>();
@@ -94,17 +96,21 @@ export class LogServer {
     return this.#shared.beats;
   }
 
-  /** What a client has reported about the memory of this instance. */
-  get memoryProblems(): MemberProblem[] {
+  /** The problems of this instance that its clients show: a lack of memory, and a main thread that hangs. */
+  get problems(): MemberProblem[] {
     const { memory } = this.#shared;
-    if (memory === 'enough') return [];
-    return memory === 'low' ? ['memory-low'] : ['memory-low', 'memory-full'];
+    const problems: MemberProblem[] = [];
+    if (memory !== 'enough') problems.push('memory-low');
+    if (memory === 'full') problems.push('memory-full');
+    if (this.#mainThread.hangs) problems.push('main-thread-hangs');
+    return problems;
   }
 
   /** Tells every client the new role or members. */
   setStatus(status: ClusterStatus): void {
     this.#status = status;
     this.#shared.firstIndex = BigInt(this.#engine.firstIndex);
+    this.#mainThread.asked(this.#shared.mainBeats);
     for (const connection of this.#connections) this.#post(connection, { type: 'status', status });
     this.#wakeIfLagging();
   }
@@ -348,6 +354,7 @@ export class LogServer {
   }
 
   #doChores(): void {
+    this.#mainThread.look(this.#shared.mainBeats, performance.now());
     for (const { subscriber } of this.#connections) subscriber?.releaseGroup(this.#commitIndex);
     // The engine may keep more than the tables need, so new entries can let it trim old ones.
     this.#isTrimDue ||= this.#commitIndex - this.#trimmedAt >= TRIM_SLICE_ENTRIES;

@@ -4,10 +4,20 @@ import { MalformedError } from '../transport/wire.ts';
 import { decodeProblems, encodeProblems } from './member-health.ts';
 
 test('decodes the problems of a member as they were encoded, even by a later release', () => {
-  for (const problems of [[], ['disk-hangs'], ['not-serving', 'older-data']] as const) {
+  for (const problems of [
+    [],
+    ['disk-hangs'],
+    ['not-serving', 'older-data'],
+    ['memory-full', 'main-thread-hangs'],
+  ] as const) {
     assert.deepEqual(decodeProblems(encodeProblems(problems)), problems);
   }
-  assert.deepEqual(decodeProblems(Uint8Array.of(2, 0b0000_0001, 9, 9)), ['disk-hangs']);
+  assert.deepEqual(decodeProblems(Uint8Array.of(2, 0b0000_0001, 0b1000_0000, 9)), ['disk-hangs']);
+});
+
+test('shares its first two bytes with release 0.7.0', () => {
+  assert.deepEqual(decodeProblems(Uint8Array.of(1, 0b1000_0001)), ['disk-hangs', 'memory-full']);
+  assert.deepEqual([...encodeProblems(['not-serving', 'disk-slow'])], [1, 0b10, 0b1]);
 });
 
 test('refuses a report that is truncated or has no valid version', () => {

@@ -1,4 +1,4 @@
-import type { MemberProblem } from '../replicated-log.ts';
+import { MEMBER_PROBLEMS, type MemberProblem } from '../replicated-log.ts';
 import type { MemberTransport, Peer } from '../transport/member-transport.ts';
 import { MalformedError, WireReader } from '../transport/wire.ts';
 import { KIND_HEALTH } from './message-kinds.ts';
@@ -50,33 +50,25 @@ export class MemberHealth {
   }
 }
 
-/** Encodes problems: version u8, then u8 with one bit per problem. Later versions may append fields and use more bits. */
+/**
+ * Encodes problems: version u8, then two bytes with one bit per problem. Releases up to 0.7.0 know only the first of them. Later
+ * versions may append fields and use more bits.
+ */
 export function encodeProblems(problems: readonly MemberProblem[]): Uint8Array {
-  return Uint8Array.of(
-    VERSION,
-    problems.reduce((bits, problem) => bits | (1 << PROBLEMS.indexOf(problem)), 0),
-  );
+  const bits = problems.reduce((all, problem) => all | (1 << MEMBER_PROBLEMS.indexOf(problem)), 0);
+  return Uint8Array.of(VERSION, bits & 0xff, bits >> 8);
 }
 
 /** @throws {MalformedError} */
 export function decodeProblems(body: Uint8Array): readonly MemberProblem[] {
   const reader = new WireReader(body);
   if (reader.u8() < VERSION) throw new MalformedError(`health report has a version below ${VERSION}`);
-  const bits = reader.u8();
-  return PROBLEMS.filter((_, bit) => bits & (1 << bit));
+  const low = reader.u8();
+  const high = reader.rest > 0 ? reader.u8() : 0;
+  const bits = low | (high << 8);
+  return MEMBER_PROBLEMS.filter((_, bit) => bits & (1 << bit));
 }
 
 const VERSION = 1;
-/** The position is the bit on the wire: append only. */
-const PROBLEMS: readonly MemberProblem[] = [
-  'disk-hangs',
-  'not-serving',
-  'older-data',
-  'old-program',
-  'etcd-full',
-  'etcd-filling',
-  'memory-low',
-  'memory-full',
-];
 /** Repeat the report, in case a full queue has dropped it. */
 const REPEAT_MS = 5_000;

@@ -3,6 +3,7 @@ import type { Role } from '../consensus/effects.ts';
 import type { MemberId } from '../consensus/identity.ts';
 import { isVoter, type Membership } from '../consensus/membership.ts';
 import { majority } from '../consensus/quorum.ts';
+import type { UnsteadyVoter } from '../consensus/voter-record.ts';
 import type { MemberView } from '../fault-tolerance/fault-tolerance.ts';
 import type { ClusterStatus, MemberConnection, MemberProblem, MemberStatus, OtherCluster } from '../replicated-log.ts';
 import type { Peer } from '../transport/member-transport.ts';
@@ -34,6 +35,8 @@ export interface SelfView {
   readonly commit?: CommitRule;
   /** See `ClusterStatus.leftOut`. */
   readonly leftOut?: readonly MemberId[];
+  /** See `ClusterStatus.unsteady`. */
+  readonly unsteady?: readonly UnsteadyVoter[];
   /** See `ClusterStatus.quorum`. Default: a majority. */
   readonly quorum?: number;
   /** See `ClusterStatus.tooOld`. */
@@ -85,6 +88,7 @@ export function clusterStatus(
     awaited: self.awaited ?? 0,
     isJoining: self.isJoining ?? false,
     leftOut: self.leftOut ?? [],
+    unsteady: self.unsteady ?? [],
     members: ids.map((id) =>
       id === self.id
         ? ownStatus(self, isVoter(membership, id))

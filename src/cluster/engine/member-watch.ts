@@ -108,7 +108,12 @@ export class MemberWatch {
       died: ({ incarnation }, proof) => {
         // Record the death first, because the election that it starts names it as the cause.
         this.#options.events.died(incarnation, proof, this.#options.now());
-        this.#tell({ type: 'died', member: incarnation.member, boot: incarnation.boot });
+        this.#tell({
+          type: 'died',
+          member: incarnation.member,
+          boot: incarnation.boot,
+          hasStopped: proof === 'stopped',
+        });
       },
       message: (from, kind, body) => this.#receive(from, kind, body),
       pulse: () => {},

@@ -343,7 +343,7 @@ export class EtcdEngine implements LogEngine {
     const at = now();
     this.#mastership.tick();
     this.#isServing = this.#serving.look(this.#server.beats, at);
-    const problems = [...this.#space.problems, ...this.#server.memoryProblems];
+    const problems = [...this.#space.problems, ...this.#server.problems];
     if (!this.#isServing) problems.unshift('not-serving');
     if (this.#health.say(problems, at)) {
       this.#isStatusOld = true;

@@ -1,10 +1,11 @@
-import { DEFAULT_TIMING } from '../consensus/config.ts';
 import type { Core } from '../consensus/core.ts';
 import { ServingWatch } from '../engine/serving-watch.ts';
 import type { MemberProblem } from '../replicated-log.ts';
+import { DiskWatch } from './disk-watch.ts';
 
 /** Detects problems of this instance, except failures that end it. */
 export class OwnHealth {
+  readonly disk = new DiskWatch();
   readonly #serving: ServingWatch;
   readonly #onServing: (serves: boolean) => void;
   #serves = true;
@@ -31,8 +32,7 @@ export class OwnHealth {
       this.#serves = serves;
       this.#onServing(serves);
     }
-    const found: MemberProblem[] = [];
-    if (core.writingMs(now) > DEFAULT_TIMING.diskOverdueMs) found.push('disk-hangs');
+    const found = this.disk.look(core.writingMs(now), now);
     if (!serves) found.push('not-serving');
     if (now < this.#olderDataAt + SHOW_OLDER_DATA_MS) found.push('older-data');
     return found;

@@ -75,6 +75,7 @@ export class OwnStatus {
     const { cluster, stored, transport, members, health, levels, commits, clusterId, awaited, now } = this.#options;
     const core = this.#options.core();
     const id = clusterId();
+    const report = this.#masterReport(core);
     const self = {
       ...this.keepalive(),
       cluster,
@@ -91,7 +92,8 @@ export class OwnStatus {
       supportedLevel: levels.supported,
       problems: health.own,
       commit: commits.own.rule,
-      leftOut: this.#masterReport(core)?.leftOut ?? [],
+      leftOut: report?.leftOut ?? [],
+      unsteady: report?.unsteady ?? [],
       awaited: awaited(),
       isJoining: this.#place.isJoining,
       tooOld:

@@ -384,7 +384,7 @@ export class RaftEngine implements LogEngine {
     const core = this.#core;
     const problems = core ? this.#ownHealth.look(core, this.#server.beats, at) : [];
     if (this.#options.transport.peers().some((peer) => this.#levels.isTooNew(peer))) problems.push('old-program');
-    problems.push(...this.#server.memoryProblems);
+    problems.push(...this.#server.problems);
     if (!this.#health.say(problems, at)) return;
     this.#statusChanged = true;
     this.#events.problems(this.identity.member, problems, at);
@@ -423,7 +423,7 @@ export class RaftEngine implements LogEngine {
     this.#showLease(core, at);
     this.#server.logEndsAt(core.lastIndex, core.log.durable);
     // This comes before the effects, so that the list of a new master arrives before its first heartbeat.
-    const isNewList = this.#commits.say(core.leftOut, at);
+    const isNewList = this.#commits.say(core, at);
     if (isNewList) this.#statusChanged = true;
     this.#ticks?.planFor(core.tickAt, at);
     const applied = this.#perform(effects, at);
@@ -528,7 +528,10 @@ export class RaftEngine implements LogEngine {
     const { seq, truncateFrom, snapshot } = effect;
     if (truncateFrom !== null) this.#storedTo = Math.min(this.#storedTo, truncateFrom - 1);
     if (snapshot?.keepLater === false) this.#storedTo = Math.min(this.#storedTo, snapshot.meta.index);
+    const beganAt = now();
     void this.#options.disk.persist(effect).then(() => {
+      // Installing a snapshot takes long on any disk.
+      if (snapshot === null) this.#ownHealth.disk.wrote(now() - beganAt, now());
       this.#step({ type: 'persisted', seq });
       this.#server.saved();
     });

@@ -21,6 +21,9 @@ interface Member {
   writing: Persist | null;
   /** Whether the disk hangs, so that nothing is written. */
   frozen: boolean;
+  /** How long a write takes during `live`, and when the current one began. */
+  writeMs: number;
+  writingSince: number;
   applied: string[];
   staged: number;
 }
@@ -203,6 +206,10 @@ export class Stage {
       case 'thaw':
         for (const id of words) this.member(id).frozen = name === 'freeze';
         return;
+      case 'disks':
+        // The time of each write in milliseconds, such as `a=850 b=0`.
+        for (const word of words) this.member(word.split('=')[0]).writeMs = Number(word.split('=')[1]);
+        return;
       case 'back-up':
         this.member(words[0]).copy = this.member(words[0]).disk;
         return;
@@ -216,8 +223,11 @@ export class Stage {
         this.member(words[0]).disk = emptyDisk(NO_MEMBERS);
         return;
       case 'died':
-        this.step(words[0], { type: 'died', member: words[1], boot: this.member(words[1]).boot });
+      case 'stopped': {
+        const { boot } = this.member(words[1]);
+        this.step(words[0], { type: 'died', member: words[1], boot, hasStopped: name === 'stopped' });
         return;
+      }
       case 'heard':
         this.step(words[0], {
           type: 'heard',
@@ -249,7 +259,8 @@ export class Stage {
   private settle(filters: string[]): void {
     for (let round = 0; round < 1_000; round++) {
       let moved = false;
-      for (const { id, writing } of this.members.values()) {
+      for (const { id, writing, writingSince, writeMs } of this.members.values()) {
+        if (this.now < writingSince + writeMs) continue;
         if (writing === null || this.member(id).frozen || this.stalled.has(id)) continue;
         this.write(id);
         moved = true;
@@ -273,6 +284,8 @@ export class Stage {
       copy: null,
       writing: null,
       frozen: false,
+      writeMs: 0,
+      writingSince: 0,
       applied: [],
       staged: 0,
     });
@@ -312,6 +325,7 @@ export class Stage {
         return;
       case 'persist':
         member.writing = effect;
+        member.writingSince = this.now;
         this.print(`${id} writes ${describePersist(effect)}`);
         return;
       case 'apply':
@@ -417,7 +431,11 @@ export class Stage {
     const lease = `${core.mayAnswer(this.now) ? ', may answer' : ''}${core.muted ? ', muted' : ''}`;
     const log = `log ${core.log.base.index + 1}..${core.lastIndex} commit ${core.commitIndex}`;
     const members = `voters ${voters} learners ${learners.join() || '-'}${level > FIRST_LEVEL ? `, level ${level}` : ''}`;
-    return `${id}: ${core.role} in term ${core.term}, ${log}, ${members}${lease}`;
+    const leftOut = core.leftOut.map((voter) => `, leaves out ${voter}`);
+    const unsteady = core.unsteady.map(
+      (voter) => `, ${voter.id} is unsteady (${voter.cause}, hold ${voter.holdMs} ms)`,
+    );
+    return `${id}: ${core.role} in term ${core.term}, ${log}, ${members}${lease}${[...leftOut, ...unsteady].join('')}`;
   }
 
   private print(line: string): void {

@@ -46,8 +46,19 @@ export function StateBadge({ member, master }: { member: Member; master: Member 
   }
   if (member.isLeftOut) {
     return (
-      <Badge tone="warning" icon="clock" title="Changes do not wait for it until it has caught up">
+      <Badge
+        tone="warning"
+        icon="clock"
+        title={`Changes do not wait for it until it ${member.unsteady ? 'is steady' : 'has caught up'}`}
+      >
         Left out
+      </Badge>
+    );
+  }
+  if (member.unsteady) {
+    return (
+      <Badge tone="warning" icon="clock" title="It was left out for repeated failures. Changes wait for it again">
+        Unsteady
       </Badge>
     );
   }

@@ -80,10 +80,11 @@ function roleOf({ id, alive, role }: Member, replayed: FailoverStep | undefined)
   return isMasterless && role !== 'learner' ? 'slave' : role;
 }
 
-function activityOf({ lag, problems }: Member, role: SceneRole, { master }: Cluster): string {
+function activityOf({ lag, problems, isLeftOut }: Member, role: SceneRole, { master }: Cluster): string {
   if (role === 'dead') return 'does not respond';
   if (problems.length > 0) return 'reports a problem';
   if (role === 'master') return 'answers the peers';
+  if (isLeftOut) return 'is left out';
   if (role === 'candidate') return 'asks for votes';
   if (master === null) return 'has no master';
   if (lag > 0) return `${formatPlural(lag, 'change')} behind`;

@@ -197,13 +197,19 @@ class Simulation implements World {
     return CONVERGE_MS + CONVERGE_DISTANCE * this.scenario.network.distanceMs;
   }
 
+  /** How long the master keeps an unsteady voter out on purpose. */
+  private get holdMs(): number {
+    const master = this.processes().find(({ core }) => core.role === 'master');
+    return Math.max(0, ...(master?.core.unsteady ?? []).map(({ holdMs }) => holdMs));
+  }
+
   /** Waits until there is one master, all members have the same entries, and new proposals are acknowledged. */
   private converge(check: string): void {
     const { timeline, checker } = this;
     const deadline = timeline.now + this.convergeMs;
     const before = checker.acknowledgedCount;
     let stableSince = timeline.now;
-    while (timeline.now < deadline) {
+    while (timeline.now < deadline + this.holdMs) {
       timeline.runUntil(timeline.now + 100);
       if (!this.stable()) stableSince = timeline.now;
       if (timeline.now > stableSince + STABLE_MS && checker.acknowledgedCount > before + 5) return;

@@ -185,7 +185,7 @@ function registerEvents(registry: Registry, tracker: Tracker): void {
   });
   const exclusions = new Counter({
     name: 'swarmkeeper_voter_exclusions_total',
-    help: 'how often this instance saw a voter left out under the commit rule all, except after an orderly stop',
+    help: 'how often this instance saw a voter left out under the commit rule all, except after the orderly stop of another instance',
     registers: [registry],
   });
   tracker.onEvent((event) => {

@@ -8,6 +8,7 @@ import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { preloadedLibrary } from '../harness/preloaded-library.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { asking } from '../harness/test-network.ts';
 import { type StageMember, underLoad } from './stage.ts';
 
 const STALL = pathToFileURL(join(import.meta.dirname, 'stall-main.ts')).href;
@@ -49,7 +50,8 @@ test('with --commit all, a slow disk and a hanging main thread are named, and an
       assert.deepEqual(new Set(await Promise.all(announces)), new Set([200]));
       await waitFor('the slow disk', async () => (await memberAt(other, slow)).problems.includes('disk-slow'));
       await waitFor('the hang', async () => (await memberAt(other, master)).problems.includes('main-thread-hangs'));
-      const { stdout } = await runSwarmkeeper(['status', '--tracker', `127.0.0.1:${other.clientPort}`]);
+      // The search finds the master, so `status` must turn to another instance.
+      const { stdout } = await runSwarmkeeper(['status', ...asking(master.instance.network)]);
       assert.match(stdout, new RegExp(`warning: ${slow.name} is left out because it keeps storing changes too late`));
       assert.match(stdout, new RegExp(`warning: ${slow.name} has a slow disk`));
       assert.match(stdout, new RegExp(`warning: ${master.name} does not serve its API and pages`));

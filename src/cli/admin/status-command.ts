@@ -7,7 +7,7 @@ import type { OptionsOf } from '../options/options-of.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
 import { describeAndClose, type PeerDescription, peerLines } from '../peer/running/peer-description.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
-import { instanceBeside, trackerClientCommand, trackerToAsk } from '../tracker-client/client-options.ts';
+import { clusterChoice, instanceBeside, trackerClientCommand, trackerToAsk } from '../tracker-client/client-options.ts';
 
 const COLUMNS = `Columns:
   ROLE     the master answers clients; slaves hold the same data and can replace it;
@@ -108,5 +108,8 @@ async function showOnlyPeer(options: StatusOptions): Promise<void> {
 
 async function showCluster(options: StatusOptions, tracker: TrackerAddress, more?: object): Promise<void> {
   const { printCluster } = await import('./cluster-status.ts');
-  await printCluster(options, tracker, await instanceBeside(tracker, options), more);
+  const { witnessOfHang } = await import('../tracker-client/witness.ts');
+  const witness = options.tracker ? undefined : await witnessOfHang(tracker, clusterChoice(options));
+  if (witness) await printCluster(options, witness, undefined, more);
+  else await printCluster(options, tracker, await instanceBeside(tracker, options), more);
 }

@@ -211,11 +211,11 @@ function unreachable(at: string, error: NodeJS.ErrnoException, timeoutMs: number
         : error.code === 'ENOTFOUND'
           ? 'no machine has this name'
           : error.message;
-  return new CommandError(
-    'UNREACHABLE',
-    `cannot reach a tracker at ${at}: ${why}; start one with its usual command or with \`swarmkeeper up --lan\`, or choose another with --tracker HOST:PORT`,
-    { cause: error },
-  );
+  const advice =
+    error.code === 'TIMED_OUT'
+      ? 'its machine may be off, or the instance may hang. Ask another one with --tracker HOST:PORT'
+      : 'start one with its usual command or with `swarmkeeper up --lan`, or choose another with --tracker HOST:PORT';
+  return new CommandError('UNREACHABLE', `cannot reach a tracker at ${at}: ${why}; ${advice}`, { cause: error });
 }
 
 function notATracker(at: string): CommandError {

@@ -26,8 +26,7 @@ export interface LocalSearch {
  */
 export async function localInstance(search: LocalSearch): Promise<TrackerAddress | undefined> {
   const group = formatGroup(search.group);
-  const noted = notedInstances(group).filter(({ host }) => mayBeHere(host));
-  const addresses = [...(await configuredAddresses(search)), ...noted, ...usualAddresses(search)];
+  const addresses = await localAddresses(search);
   const matches = addresses.map((address) =>
     askApi(address, '/api/v1/settings', SettingsSchema, { timeoutMs: ANSWER_MS }).then(
       (settings) => settings.group === group && settings.cluster === (search.name ?? settings.cluster),
@@ -36,6 +35,12 @@ export async function localInstance(search: LocalSearch): Promise<TrackerAddress
   );
   for (const [i, address] of addresses.entries()) if (await matches[i]) return address;
   return undefined;
+}
+
+/** Returns where instances may listen on this machine, the most likely place first. */
+export async function localAddresses(search: LocalSearch): Promise<TrackerAddress[]> {
+  const noted = notedInstances(formatGroup(search.group)).filter(({ host }) => mayBeHere(host));
+  return [...(await configuredAddresses(search)), ...noted, ...usualAddresses(search)];
 }
 
 /** A killed instance leaves its note behind. Its address may now be that of another machine, or of none. */

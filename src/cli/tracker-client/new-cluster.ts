@@ -14,7 +14,7 @@ const ANSWER_MS = 500;
 const QUICKLY = { timeoutMs: ANSWER_MS };
 
 /** Returns which cluster the instance belongs to; undefined if it does not answer. */
-function identityOf(instance: TrackerAddress): Promise<Identity | undefined> {
+export function identityOf(instance: TrackerAddress): Promise<Identity | undefined> {
   return askApi(instance, '/api/v1/identity', IdentitySchema, QUICKLY).catch(() => undefined);
 }
 

@@ -65,8 +65,7 @@ export type BlobAnswer =
 
 /** An answer has the `id` of its question. */
 export type BlobMessage =
-  | ({ readonly type: 'status' } & BlobStatus)
-  | ({ readonly id: number } & (BlobQuestion | BlobAnswer));
+  ({ readonly type: 'status' } & BlobStatus) | ({ readonly id: number } & (BlobQuestion | BlobAnswer));
 
 const TYPES = ['status', 'open', 'request', 'data', 'reject'] as const;
 const RANGE_BYTES = 8;

@@ -45,11 +45,7 @@ export interface Magnet extends LinkUrls {
 }
 
 export type MagnetErrorCode =
-  | 'NOT_A_MAGNET'
-  | 'TOO_LONG'
-  | 'NO_INFO_HASH'
-  | 'INVALID_INFO_HASH'
-  | 'UNSUPPORTED_VERSION';
+  'NOT_A_MAGNET' | 'TOO_LONG' | 'NO_INFO_HASH' | 'INVALID_INFO_HASH' | 'UNSUPPORTED_VERSION';
 
 export class MagnetError extends CodedError<MagnetErrorCode> {
   override readonly name = 'MagnetError';

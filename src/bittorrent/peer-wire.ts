@@ -64,11 +64,7 @@ export interface Block {
 }
 
 export type PeerWireErrorCode =
-  | 'NOT_BITTORRENT'
-  | 'MESSAGE_TOO_LONG'
-  | 'MESSAGE_LENGTH'
-  | 'BLOCK_TOO_LONG'
-  | 'BITFIELD_LENGTH';
+  'NOT_BITTORRENT' | 'MESSAGE_TOO_LONG' | 'MESSAGE_LENGTH' | 'BLOCK_TOO_LONG' | 'BITFIELD_LENGTH';
 
 /** A peer sent something that is not a message. Nothing after it can be read. */
 export class PeerWireError extends CodedError<PeerWireErrorCode> {

@@ -16,8 +16,7 @@ import type { TransferView } from './view/transfer-view.ts';
 const HANDED_OVER_TOGETHER = 8;
 
 type EitherPeer =
-  | { readonly isOwn: true; readonly peer: LocalPeer }
-  | { readonly isOwn: false; readonly peer: ConnectedPeer };
+  { readonly isOwn: true; readonly peer: LocalPeer } | { readonly isOwn: false; readonly peer: ConnectedPeer };
 
 export type SourcePeer = EitherPeer & {
   /** The peer's port for other peers. */

@@ -4,9 +4,7 @@ import { type Answered, type EtcdClient, WRITING } from './etcd-client.ts';
 
 /** One operation of a transaction. */
 export type Operation =
-  | { readonly requestPut: object }
-  | { readonly requestRange: object }
-  | { readonly requestDeleteRange: object };
+  { readonly requestPut: object } | { readonly requestRange: object } | { readonly requestDeleteRange: object };
 
 export interface KeyValue {
   readonly key: string;

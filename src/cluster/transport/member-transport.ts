@@ -142,14 +142,7 @@ export interface Peer {
  * - `foreign`: the peer now belongs to another cluster. `protocol`: the peer sent something invalid.
  */
 export type DisconnectReason =
-  | 'closed'
-  | 'reset'
-  | 'stopped'
-  | 'silent'
-  | 'unreachable'
-  | 'replaced'
-  | 'foreign'
-  | 'protocol';
+  'closed' | 'reset' | 'stopped' | 'silent' | 'unreachable' | 'replaced' | 'foreign' | 'protocol';
 
 /**
  * `refused`: nothing listens on its address any more. `superseded`: another process does. `stopped`: it announced its

@@ -32,8 +32,7 @@ export interface LockingMachine {
 }
 
 export type MachineLock =
-  | { readonly isHeld: true; release(): void }
-  | { readonly isHeld: false; readonly holder: string };
+  { readonly isHeld: true; release(): void } | { readonly isHeld: false; readonly holder: string };
 
 export function thisMachine(): LockingMachine {
   // Containers have the kernel in common, but usually not the network.

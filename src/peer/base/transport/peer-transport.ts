@@ -128,12 +128,7 @@ export function describeLink({ incoming, remote, transport }: PeerLink): string 
 }
 
 export type PeerTransportErrorCode =
-  | 'UNREACHABLE'
-  | 'TIMED_OUT'
-  | 'ABORTED'
-  | 'ADDRESS_IN_USE'
-  | 'CANNOT_LISTEN'
-  | 'BROKEN';
+  'UNREACHABLE' | 'TIMED_OUT' | 'ABORTED' | 'ADDRESS_IN_USE' | 'CANNOT_LISTEN' | 'BROKEN';
 
 export class PeerTransportError extends CodedError<PeerTransportErrorCode> {
   override readonly name = 'PeerTransportError';

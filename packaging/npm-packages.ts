@@ -55,6 +55,13 @@ export function packageFolder(name: string, version = LOCKED[`node_modules/${nam
   return folder;
 }
 
+/** Returns the newest version of a package within a range. @throws if the registry has none */
+export function newestVersion(name: string, range: string): string {
+  const args = ['view', `${name}@${range}`, 'version', '--json'];
+  const versions: string[] = [JSON.parse(execFileSync('npm', args, { encoding: 'utf8' }))].flat();
+  return versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })).at(-1)!;
+}
+
 /** Reads the output of `npm pack --json` for one package. npm 12 prints an object, and earlier releases print an array. */
 export function packedOf(output: string): Packed {
   return Object.values<Packed>(JSON.parse(output))[0];

@@ -133,6 +133,6 @@ test('a tracker loads its routes for the first request, and then no rare library
     await using tracker = await startSwarmkeeper({ env });
     return await filesOfServer(tracker.process, tracker.url, paths);
   };
-  assertNone(await filesAfter(), SERVER_OR_SCHEMAS, RARE_LIBRARIES, /\/prom-client\//);
+  assertNone(await filesAfter(), SERVER_OR_SCHEMAS, RARE_LIBRARIES, /\/@prometheus-io\//);
   assertNone(await filesAfter('/api/v1/identity', '/metrics'), RARE_LIBRARIES);
 });

@@ -1,4 +1,4 @@
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import type { HttpsHealth } from '../tls/https-health.ts';
 import { CERTIFICATE_PROBLEMS } from '../warnings/https-warnings.ts';
 

@@ -1,4 +1,4 @@
-import type { Metric } from 'prom-client';
+import type { Metric } from '@prometheus-io/client';
 import { LATENCY_BUCKETS, latencyBucketLimitMs } from '../../runtime/latency.ts';
 
 /** Export every fourth limit: each is twice the previous one, which is precise enough for alerts. */

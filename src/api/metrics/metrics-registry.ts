@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { Counter, Gauge, Histogram, Registry } from '@prometheus-io/client';
 import { type ClusterStatus, MEMBER_PROBLEMS, type MemberStatus } from '../../cluster/replicated-log.ts';
 import { programVersion } from '../../runtime/program-version.ts';
 import { visibleText } from '../../runtime/text/visible-text.ts';

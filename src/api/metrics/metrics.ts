@@ -1,5 +1,5 @@
+import type { Registry } from '@prometheus-io/client';
 import type { FastifyPluginAsync, FastifyRequest } from 'fastify';
-import type { Registry } from 'prom-client';
 import type { Tracker } from '../../tracker/tracker.ts';
 import type { HttpsHealth } from '../tls/https-health.ts';
 

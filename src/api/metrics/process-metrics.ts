@@ -1,5 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises';
-import { Counter, Gauge, type Registry } from 'prom-client';
+import { Counter, Gauge, type Registry } from '@prometheus-io/client';
 import { threadSeconds } from '../../runtime/threads/thread-seconds.ts';
 
 /**

@@ -9,7 +9,7 @@ import { authority, withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
 import type { Route } from './http-client.ts';
 import { certificateProblem, HttpError, TunnelError } from './http-error.ts';
-import { tunnelAgent } from './tunnel-agent.ts';
+import { allowEarlyBytes, tunnelAgent } from './tunnel-agent.ts';
 
 /** The connection closes after the reply, or with the signal. */
 export function httpProxyRoute(proxy: URL, url: URL, signal: AbortSignal): Route {
@@ -22,7 +22,7 @@ export function httpProxyRoute(proxy: URL, url: URL, signal: AbortSignal): Route
 
 /** @throws {HttpError} UNREACHABLE, UNTRUSTED */
 async function openTunnel(proxy: URL, to: string, signal: AbortSignal): Promise<Socket> {
-  const socket = await connectTo(proxy, signal);
+  const socket = allowEarlyBytes(await connectTo(proxy, signal));
   const request = { method: 'CONNECT', path: to, headers: { host: to, ...loginOf(proxy) } };
   const asked = process.getBuiltinModule('node:http').request({ ...request, createConnection: () => socket });
   try {

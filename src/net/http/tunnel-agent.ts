@@ -14,10 +14,20 @@ export function tunnelAgent(url: URL, open: (host: string, port: number) => Prom
     open(options.host!, Number(options.port))
       .then(secured)
       .then(
-        (socket) => created?.(null, socket),
+        (socket) => created?.(null, allowEarlyBytes(socket)),
         (error) => created?.(error, undefined as never),
       );
     return undefined;
   };
   return agent;
+}
+
+/**
+ * Node 26.15 fails a request if bytes wait on its connected socket, because it takes them for the rest of an earlier reply. On a new
+ * connection, they are the server's part of the TLS handshake, or the refusal of a busy proxy. Node has no option for this.
+ */
+export function allowEarlyBytes(socket: Socket): Socket {
+  const { _handle: handle } = socket as Socket & { _handle?: { hasPendingRead?: () => boolean } | null };
+  if (handle?.hasPendingRead) handle.hasPendingRead = () => false;
+  return socket;
 }

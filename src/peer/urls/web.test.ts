@@ -105,8 +105,7 @@ test('a proxy that is busy for a tunnel counts as a busy server', async (t) => {
     ['504 Late', true],
     ['503 Unknown host', false],
   ]) {
-    const reply = `HTTP/1.1 ${head}\r\n\r\n`;
-    const proxy = createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(reply)));
+    const proxy = createServer((socket) => socket.on('error', () => {}).end(`HTTP/1.1 ${head}\r\n\r\n`));
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     t.after(() => proxy.close());
     const web = realWeb({ https_proxy: `127.0.0.1:${proxy.address().port}` });

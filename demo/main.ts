@@ -1,6 +1,7 @@
 // npm run demo: see README.md in this folder.
 
 import { once } from 'node:events';
+import { guardThreadPool } from '../src/runtime/threads/pool-guard.ts';
 import { runInteractive } from './interactive/interactive.ts';
 import { Keyboard } from './interactive/keyboard.ts';
 import { readOptions } from './options.ts';
@@ -8,6 +9,7 @@ import { Sandbox } from './sandbox.ts';
 import { runScenario } from './scenario.ts';
 import { Traffic } from './traffic.ts';
 
+guardThreadPool();
 const { interactive, keep } = readOptions();
 const interrupt = new AbortController();
 const interrupted = once(interrupt.signal, 'abort');

@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { guardThreadPool } from '../src/runtime/threads/pool-guard.ts';
 import { BILL_OF_MATERIALS, billOfMaterials } from './bundle/bill-of-materials.ts';
 import { bundleProgram, INSTALLED } from './bundle/bundle-program.ts';
 import { librariesOf, libraryIn } from './bundle/libraries.ts';
@@ -12,6 +13,7 @@ import { licencesOf } from './bundle/licences.ts';
 import { pageModules } from './bundle/page-modules.ts';
 import { ROOT } from './root.ts';
 
+guardThreadPool();
 const dist = join(ROOT, 'dist');
 await mkdir(dist, { recursive: true });
 for (const name of await readdir(dist)) {

@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { programVersion } from '../src/runtime/program-version.ts';
+import { guardThreadPool } from '../src/runtime/threads/pool-guard.ts';
 import { BILL_OF_MATERIALS } from './bundle/bill-of-materials.ts';
 import { buildContainerFiles } from './container/build-container-files.ts';
 import { buildDebianPackage } from './debian/build-debian-package.ts';
@@ -26,6 +27,7 @@ import { ROOT } from './root.ts';
 const KINDS = ['executable', 'debian', 'container'];
 const version = programVersion();
 
+guardThreadPool();
 const { values, positionals: wanted } = parseArgs({
   allowPositionals: true,
   options: { only: { type: 'string', multiple: true }, out: { type: 'string' } },

@@ -2,6 +2,7 @@
 // Each function loads its code when it is called, so a program pays only for what it uses.
 
 import type { Address, ContentHandle, PeerControl } from './peer/control/peer-control.ts';
+import { guardThreadPool } from './runtime/threads/pool-guard.ts';
 
 export type * from './peer/control/peer-control.ts';
 
@@ -86,6 +87,26 @@ export interface RunningTracker extends Address, AsyncDisposable {
 
 /** Starts a peer in this process. Rejects with IN_USE if another peer runs with the same `data`. */
 export async function openPeer(options: PeerOptions = {}): Promise<PeerControl> {
+  return await guarded(() => loadAndOpenPeer(options));
+}
+
+/** Connects to the peer that `swarmkeeper peer` runs for this user on this machine. Rejects with NO_PEER if there is none. */
+export async function connectPeer(options: ConnectOptions = {}): Promise<RunningPeer> {
+  return await guarded(async () => {
+    const client = await import('./api/peer/client/find-peer.ts');
+    return (await client.requirePeer(options.data)).peer;
+  });
+}
+
+/** Starts a tracker of one instance on 127.0.0.1, for tests. It joins no cluster, and multicast does not find it. */
+export async function startTracker(options: TrackerOptions = {}): Promise<RunningTracker> {
+  return await guarded(async () => {
+    const { startLoneTracker } = await import('./api/tracker/lone-tracker.ts');
+    return await startLoneTracker(options.port ?? 0);
+  });
+}
+
+async function loadAndOpenPeer(options: PeerOptions): Promise<PeerControl> {
   const [control, { parseMemberKey }, { DEFAULT_GROUP }, { resolve }] = await Promise.all([
     import('./peer/control/open-peer.ts'),
     import('./cluster/transport/member-key.ts'),
@@ -111,14 +132,15 @@ export async function openPeer(options: PeerOptions = {}): Promise<PeerControl> 
   });
 }
 
-/** Connects to the peer that `swarmkeeper peer` runs for this user on this machine. Rejects with NO_PEER if there is none. */
-export async function connectPeer(options: ConnectOptions = {}): Promise<RunningPeer> {
-  const client = await import('./api/peer/client/find-peer.ts');
-  return (await client.requirePeer(options.data)).peer;
-}
-
-/** Starts a tracker of one instance on 127.0.0.1, for tests. It joins no cluster, and multicast does not find it. */
-export async function startTracker(options: TrackerOptions = {}): Promise<RunningTracker> {
-  const { startLoneTracker } = await import('./api/tracker/lone-tracker.ts');
-  return await startLoneTracker(options.port ?? 0);
+/** Guards Node's thread pool from the start of `open` until its result has closed. */
+async function guarded<Opened extends AsyncDisposable & { close(): Promise<void> }>(
+  open: () => Promise<Opened>,
+): Promise<Opened> {
+  using whileOpening = new DisposableStack();
+  whileOpening.use(guardThreadPool());
+  const opened = await open();
+  const whileOpen = whileOpening.move();
+  const closeOpened = opened.close.bind(opened);
+  const close = () => closeOpened().finally(() => whileOpen.dispose());
+  return Object.assign(opened, { close, [Symbol.asyncDispose]: close });
 }

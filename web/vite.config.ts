@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { defineConfig } from 'vite';
+import { guardThreadPool } from '../src/runtime/threads/pool-guard.ts';
 import { firstLoadBudget } from './build/first-load-budget.ts';
 import { precompressed } from './build/precompressed.ts';
 import { swapIn } from './build/swap-in.ts';
@@ -11,6 +12,8 @@ const FIRST_LOAD_BYTES = 150_000;
 const OUT = join(import.meta.dirname, '../dist/web');
 /** Folder for the build in progress. Running instances serve OUT, so it is replaced in one step when the build is complete. */
 const UNDER_WAY = `${OUT}.${process.pid}`;
+
+guardThreadPool();
 
 export default defineConfig({
   root: import.meta.dirname,

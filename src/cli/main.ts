@@ -1,11 +1,14 @@
 import { CommanderError, type CommandUnknownOpts } from '@commander-js/extra-typings';
+import { loadNative } from '../net/platform.ts';
 import { fileProblem } from '../runtime/files/file-problem.ts';
+import { guardThreadPool } from '../runtime/threads/pool-guard.ts';
 import { CommandError, EXIT_DONE, EXIT_FAILED, EXIT_WRONG_USAGE } from './command-error.ts';
 import { allArguments, CONFIG_VARIABLE, variableOf } from './options/configuration.ts';
 import { calledCommand, createProgram } from './program.ts';
 import { START_ENVIRONMENT } from './start-environment.ts';
 import { errorLines, printError, printJson } from './terminal/output.ts';
 
+guardThreadPool();
 // A closed pipe is not an error. For example, `swarmkeeper contents | head` stops reading early.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(EXIT_DONE);
@@ -36,6 +39,8 @@ async function run(argv: readonly string[]): Promise<number> {
     const called = calledCommand(argv.slice(2));
     const main = await createProgram(called === undefined ? [] : [called]);
     if (called !== undefined && called === argv[2]) all = await withSettings(main.commands[0], argv);
+    // The help and the version use no threads, and need not load native code.
+    main.hook('preAction', () => void process.once('beforeExit', exitWithoutThreadPool));
     await main.parseAsync(all);
     return EXIT_DONE;
   } catch (error) {
@@ -43,6 +48,11 @@ async function run(argv: readonly string[]): Promise<number> {
     report(error as Error & { code?: string }, all);
     return EXIT_FAILED;
   }
+}
+
+/** A destructor wakes the pool's threads one by one, and waits for ever if glibc loses a signal. The guard's timer has stopped by then. */
+async function exitWithoutThreadPool(): Promise<void> {
+  (await loadNative(() => import('../net/linux/skip-destructors.ts')))?.skipDestructors();
 }
 
 /** Adds the options that are set by the environment and the configuration file. */

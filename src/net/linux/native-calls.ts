@@ -51,6 +51,11 @@ export function requiredCall<Arguments extends unknown[], Result>(prototype: str
   return library.func(prototype);
 }
 
+/** Returns a pointer to a function, for another one that takes a callback. @throws if the process lacks it */
+export function addressOfCall(name: string): unknown {
+  return library.symbol(name);
+}
+
 /** Returns whether the call that has just returned `result` does not exist here. Filters of containers often answer EPERM. */
 export function isMissingCall(result: number): boolean {
   if (result !== -1) return false;

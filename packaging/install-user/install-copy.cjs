@@ -1,12 +1,12 @@
 // The new copy is completed and started beside the earlier one. Only then do they change places, so a failure leaves the earlier one.
 
-const { execFileSync } = require('node:child_process');
 const { lstatSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } = require('node:fs');
 const { dirname, join, relative } = require('node:path');
 const { name, version } = require('../../package.json');
 const { runNpm } = require('../npm/run-npm.cjs');
 const { downloadRuntime, ROOT } = require('../npm/runtime.cjs');
 const { commandIn, launcherIn, packageIn } = require('./prefix.cjs');
+const { verifyCopy } = require('./verify-copy.cjs');
 
 /**
  * Installs the built checkout.
@@ -33,8 +33,8 @@ function stage(staging) {
   runNpm(ROOT, 'pack', '--ignore-scripts', '--pack-destination', staging);
   runNpm(staging, 'install', '--global', '--ignore-scripts', `./${name}-${version}.tgz`);
   // Even if the user's Node is new enough today, `nvm use` can change that.
-  downloadRuntime(packageIn(staging));
-  execFileSync(launcherIn(staging), ['--version'], { stdio: 'pipe' });
+  downloadRuntime(join(packageIn(staging), 'runtime'));
+  verifyCopy(staging);
 }
 
 /** @param {string} prefix */

@@ -3,6 +3,7 @@
 const { homedir } = require('node:os');
 const { delimiter, join } = require('node:path');
 const { version } = require('../../package.json');
+const { bringCheckoutNode } = require('../npm/checkout-node.cjs');
 const { runNpm } = require('../npm/run-npm.cjs');
 const { ROOT } = require('../npm/runtime.cjs');
 const { installCopy } = require('./install-copy.cjs');
@@ -37,8 +38,10 @@ function install() {
   checkPrefix(prefix);
 
   console.log('Building Swarmkeeper. This takes about a minute.');
-  runNpm(ROOT, 'ci', '--include=dev', '--include=optional');
-  runNpm(ROOT, 'run', 'build:program');
+  // Many users forbid install scripts. Doing without them gives everybody the same steps.
+  runNpm(ROOT, 'ci', '--include=dev', '--include=optional', '--ignore-scripts');
+  bringCheckoutNode();
+  runNpm(ROOT, 'run', 'build');
   const isUpgrade = installCopy(prefix);
 
   console.log(`\nInstalled Swarmkeeper ${version} as ${commandIn(prefix)}`);

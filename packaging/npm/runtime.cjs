@@ -2,7 +2,7 @@
 
 const { spawnSync } = require('node:child_process');
 const { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } = require('node:fs');
-const { join } = require('node:path');
+const { dirname, join } = require('node:path');
 const { devDependencies, engines } = require('../../package.json');
 const { runNpm } = require('./run-npm.cjs');
 
@@ -24,7 +24,7 @@ function findRuntime() {
 /** Gives this installation a Node of its own, because the user's is too old. @throws Error that says what to do */
 function bringRuntime() {
   try {
-    downloadRuntime(ROOT);
+    downloadRuntime(dirname(OWN_NODE));
   } catch (cause) {
     const problem = `Node ${process.versions.node} is too old, and a newer one cannot be installed: ${cause.message}`;
     throw new Error(`${problem}. Remove that cause, or install Node ${OLDEST_MAJOR} or newer. Then try again`, {
@@ -45,11 +45,11 @@ function checkNodeExists() {
 
 /**
  * Downloads the release of Node that the tests use. Only this program uses it.
- * @param {string} root the folder of an installed package
+ * @param {string} target the folder for Node and its licence. Its parent must exist
  */
-function downloadRuntime(root) {
+function downloadRuntime(target) {
   checkNodeExists();
-  const scratch = mkdtempSync(join(root, 'runtime-'));
+  const scratch = mkdtempSync(`${target}-`);
   try {
     const name = nodePackage();
     runNpm(scratch, 'install', '--no-save', '--ignore-scripts', '--no-bin-links', `${name}@${devDependencies.node}`);
@@ -57,9 +57,9 @@ function downloadRuntime(root) {
     const { status, stderr, error } = spawnSync(join(folder, 'bin', NODE), ['--version'], { encoding: 'utf8' });
     if (/libatomic/.test(stderr)) throw new Error('it needs the package libatomic1 (Debian, Ubuntu) or libatomic');
     if (status !== 0) throw new Error(`it does not start here (${error?.message ?? stderr.trim()})`);
-    mkdirSync(join(root, 'runtime'), { recursive: true });
-    if (existsSync(join(folder, 'LICENSE'))) renameSync(join(folder, 'LICENSE'), join(root, 'runtime/LICENSE'));
-    renameSync(join(folder, 'bin', NODE), join(root, 'runtime', NODE));
+    mkdirSync(target, { recursive: true });
+    if (existsSync(join(folder, 'LICENSE'))) renameSync(join(folder, 'LICENSE'), join(target, 'LICENSE'));
+    renameSync(join(folder, 'bin', NODE), join(target, NODE));
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }

@@ -4,15 +4,25 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { verifyCopy } from '../../../packaging/install-user/verify-copy.cjs';
 import { programVersion } from '../../../src/runtime/program-version.ts';
 import { otherUserMissing } from '../../harness/other-user.ts';
 import { startSwarmkeeper } from '../../harness/start-swarmkeeper.ts';
 import { runMainOrEveryCommand } from '../every-command.ts';
 import { INSTALL, UNINSTALL } from './documented-commands.ts';
-import { errorOf, INSTALL_TIMEOUT_MS, ordinaryUser, outputOf } from './ordinary-user.ts';
+import { errorOf, INSTALL_TIMEOUT_MS, type OrdinaryUser, ordinaryUser, outputOf } from './ordinary-user.ts';
 
 const VERSION = `${programVersion()}\n`;
 const options = { skip: otherUserMissing, timeout: INSTALL_TIMEOUT_MS };
+
+const IGNORE_SCRIPTS = 'export npm_config_ignore_scripts=true';
+
+/** Takes from the checkout what `npm ci` leaves out if it ignores scripts. That is quicker than running it again. */
+async function assertStartCompletes(user: OrdinaryUser): Promise<void> {
+  await outputOf(user.type('rm -r dist node_modules/node/bin node_modules/.bin/node'));
+  assert.match(await outputOf(user.type(`${IGNORE_SCRIPTS}; npm start -- --help`)), /Usage: swarmkeeper up/);
+  assert.ok(existsSync(join(user.checkout, 'dist/web/index.html')));
+}
 
 const suggestionIn = (output: string): string => /:\n\n {2}(.*)\n$/.exec(output)?.[1] ?? assert.fail(output);
 
@@ -56,24 +66,31 @@ test("the README's command for an ordinary user", options, async (t) => {
     await outputOf(user.type('rm -r dist node_modules'));
   });
 
-  await t.test('installs a copy, and says how to put it on the PATH', async () => {
-    const output = await outputOf(user.type(INSTALL));
+  await t.test('installs a copy although npm ignores scripts, and says how to put it on the PATH', async () => {
+    const output = await outputOf(user.type(`${IGNORE_SCRIPTS}; ${INSTALL}`));
+    await assertStartCompletes(user);
     assert.equal(await outputOf(user.type('git status --porcelain && rm -r ./*')), '');
     assert.equal(await outputOf(user.type(`${suggestionIn(output)}; swarmkeeper --version`)), VERSION);
     assert.deepEqual(readdirSync(user.home).sort(), ['.cache', '.local', '.npm', 'my checkout']);
     assert.deepEqual(readdirSync(packages), ['swarmkeeper']);
   });
 
-  await t.test('the copy runs its commands, with its own Node and native code', async () => {
+  await t.test('the copy runs its commands, with its own Node, native code and pages', async () => {
     const env = { ...process.env, XDG_CACHE_HOME: user.folder, XDG_DATA_HOME: user.folder };
     await runMainOrEveryCommand({ program, env, folder: user.folder });
     await using tracker = await startSwarmkeeper({ program, env });
+    assert.equal((await fetch(tracker.url)).status, 200);
     const loaded = readFileSync(`/proc/${tracker.pid}/maps`, 'utf8');
     assert.match(loaded, /swarmkeeper\/runtime\/node/);
     // Without native code, everything would still work, but slower.
     assert.match(loaded, /swarmkeeper\/node_modules\/.*koffi\.node/);
     const forWindows = '~/.local/lib/node_modules/swarmkeeper/packaging/npm/launch.cjs';
     assert.equal(await outputOf(user.type(`node ${forWindows} --version`)), VERSION);
+  });
+
+  await t.test('a copy without pages fails the verification', async () => {
+    await outputOf(user.type('rm -r ~/.local/lib/node_modules/swarmkeeper/dist/web'));
+    assert.throws(() => verifyCopy(join(user.home, '.local')), /lacks dist\/web\/index.html/);
   });
 
   await t.test('uninstalling leaves no file', async () => {

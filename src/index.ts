@@ -136,11 +136,13 @@ async function loadAndOpenPeer(options: PeerOptions): Promise<PeerControl> {
 async function guarded<Opened extends AsyncDisposable & { close(): Promise<void> }>(
   open: () => Promise<Opened>,
 ): Promise<Opened> {
-  using whileOpening = new DisposableStack();
-  whileOpening.use(guardThreadPool());
-  const opened = await open();
-  const whileOpen = whileOpening.move();
+  const guard = guardThreadPool();
+  const release = () => guard[Symbol.dispose]();
+  const opened = await open().catch((error) => {
+    release();
+    throw error;
+  });
   const closeOpened = opened.close.bind(opened);
-  const close = () => closeOpened().finally(() => whileOpen.dispose());
+  const close = () => closeOpened().finally(release);
   return Object.assign(opened, { close, [Symbol.asyncDispose]: close });
 }

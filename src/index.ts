@@ -2,7 +2,6 @@
 // Each function loads its code when it is called, so a program pays only for what it uses.
 
 import type { Address, ContentHandle, PeerControl } from './peer/control/peer-control.ts';
-import { guardThreadPool } from './runtime/threads/pool-guard.ts';
 
 export type * from './peer/control/peer-control.ts';
 
@@ -136,6 +135,8 @@ async function loadAndOpenPeer(options: PeerOptions): Promise<PeerControl> {
 async function guarded<Opened extends AsyncDisposable & { close(): Promise<void> }>(
   open: () => Promise<Opened>,
 ): Promise<Opened> {
+  // A static import would give the bundle a top-level `await`, which `require` refuses.
+  const { guardThreadPool } = await import('./runtime/threads/pool-guard.ts');
   const guard = guardThreadPool();
   const release = () => guard[Symbol.dispose]();
   const opened = await open().catch((error) => {

@@ -40,7 +40,7 @@ async function run(argv: readonly string[]): Promise<number> {
     const main = await createProgram(called === undefined ? [] : [called]);
     if (called !== undefined && called === argv[2]) all = await withSettings(main.commands[0], argv);
     // The help and the version use no threads, and need not load native code.
-    main.hook('preAction', () => void process.once('beforeExit', exitWithoutThreadPool));
+    main.commands.at(0)?.hook('preAction', () => void process.once('beforeExit', exitWithoutThreadPool));
     await main.parseAsync(all);
     return EXIT_DONE;
   } catch (error) {

@@ -3,7 +3,7 @@ import { addressOfCall, nativeCall } from './native-calls.ts';
 /** Only glibc has this function. It passes the exit code to the handler. */
 const onExit: (handler: unknown, argument: null) => number = nativeCall('int on_exit(void *handler, void *argument)');
 
-/** Makes the C library's `exit` end the process at once. Node has then finished its own clean-up, unless `process.exit` is called. */
+/** Makes the C library's `exit` end the process immediately. Node has then finished its own clean-up, unless `process.exit` is called. */
 export function skipDestructors(): void {
   onExit(addressOfCall('_exit'), null);
 }

@@ -28,6 +28,7 @@ const GROUPS: Readonly<Record<string, Summaries>> = {
     replication: 'CPU time and disk writes per change, against etcd',
     overload: 'what clients notice of a flood of TLS handshakes',
     'one-address': 'downtime behind an address that keepalived moves',
+    'power-cut': 'how soon real clients find a seeder after a power cut',
   },
   Files: {
     transfer: 'one large download, against other BitTorrent clients',

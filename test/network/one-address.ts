@@ -3,8 +3,6 @@ import { join } from 'node:path';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { ClusterLoad } from '../faults/cluster-load.ts';
-import { findProgram } from '../harness/programs.ts';
-import type { RunningProcess } from '../harness/running-process.ts';
 import {
   SWARMKEEPER,
   type SwarmkeeperInstance,
@@ -13,6 +11,7 @@ import {
 } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
+import { startKeepalived } from './keepalived.ts';
 import { CLIENT, Lan } from './lan.ts';
 
 const NAMES = ['a', 'b', 'c'];
@@ -28,7 +27,7 @@ export class OneAddress implements AsyncDisposable {
   readonly #folder: Awaited<ReturnType<typeof temporaryFolder>>;
   readonly #network = testNetwork();
   readonly #instances = new Map<string, SwarmkeeperInstance>();
-  readonly #keepalived: RunningProcess[] = [];
+  readonly #keepalived: AsyncDisposable[] = [];
 
   /** @param changesPerSecond how many announces the clients send @param program the launcher of the instances */
   static async start(changesPerSecond: number, program = SWARMKEEPER): Promise<OneAddress> {
@@ -122,44 +121,15 @@ export class OneAddress implements AsyncDisposable {
   }
 
   #startKeepalived(name: string, priority: number): void {
-    const file = (suffix: string) => join(this.#folder.path, `${name}.${suffix}`);
-    writeFileSync(file('conf'), configuration(this.#lan.host(name).address, priority));
-    const files = ['-f', file('conf'), '-p', file('pid'), '-r', file('vrrp.pid')];
-    const program = findProgram('keepalived')!;
-    this.#keepalived.push(this.#lan.run(name, program, ['--dont-fork', '--log-console', '--vrrp', ...files]));
+    const { address, namespace } = this.#lan.host(name);
+    const settings = { own: `${address}:${PORT}`, shared: `${SHARED}/24`, priority };
+    this.#keepalived.push(namespace.within(() => startKeepalived(join(this.#folder.path, name), settings)));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // Keepalived starts another process, which it stops only if it gets a chance to.
-    for (const process of this.#keepalived) process.kill('SIGTERM');
-    await Promise.all(this.#keepalived.map((process) => process.ended()));
+    await Promise.all(this.#keepalived.map((keepalived) => keepalived[Symbol.asyncDispose]()));
     await Promise.all([...this.#instances.values()].map((instance) => instance[Symbol.asyncDispose]()));
     await this.#lan[Symbol.asyncDispose]();
     await this.#folder[Symbol.asyncDispose]();
   }
-}
-
-/** The configuration in docs/operating/one-address.md, with the addresses of the test. */
-function configuration(address: string, priority: number): string {
-  return `
-global_defs {
-  vrrp_version 3
-  enable_script_security
-  script_user root
-}
-vrrp_script swarmkeeper {
-  script "${findProgram('curl')} --silent --fail --max-time 1 http://${address}:${PORT}/healthz"
-  interval 1
-  timeout 2
-}
-vrrp_instance swarmkeeper {
-  interface eth0
-  virtual_router_id 69
-  priority ${priority}
-  advert_int 0.1
-  nopreempt
-  virtual_ipaddress { ${SHARED}/24 }
-  track_script { swarmkeeper }
-}
-`;
 }

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { findProgram } from '../../harness/programs.ts';
@@ -94,9 +95,12 @@ export class Router implements AsyncDisposable {
     return this.#packets.get(host) ?? [];
   }
 
+  /** @throws AssertionError if the record has gaps, because all results may then be wrong */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#recorder[Symbol.asyncDispose]();
     for (const namespace of this.#namespaces.splice(0)) namespace.close();
+    this.#recorder.kill('SIGTERM');
+    const { stderr } = await this.#recorder.ended();
+    assert.match(stderr, /^0 packets dropped by kernel/m, `tcpdump has missed packets:\n${stderr}`);
   }
 
   #readNewLines(): void {
@@ -106,7 +110,8 @@ export class Router implements AsyncDisposable {
       const match = PACKET.exec(line);
       if (!match) continue;
       const [, seconds, sender, host, port, protocol] = match;
-      const packets = this.#packets.getOrInsert(sender, []);
+      const packets = this.#packets.get(sender) ?? [];
+      this.#packets.set(sender, packets);
       packets.push({
         unixMs: Number(seconds) * 1_000,
         protocol: protocol === 'UDP' ? 'udp' : 'tcp',

@@ -17,7 +17,7 @@ import { randomFile, type SmallFile, seed } from './seeder.ts';
 
 /** More clients that start at the same time would wait for the CPU, and that would count as their time. */
 const STARTS_AT_ONCE = 3;
-/** A client that shuffles three machines misses the dead one this often in one of ten million downloads. */
+/** A client that shuffles three machines needs more attempts only once in ten million downloads. */
 const MAX_ATTEMPTS = 40;
 /** The router records the times, so this does not affect them. */
 const POLL_MS = 200;

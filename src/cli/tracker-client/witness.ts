@@ -19,7 +19,9 @@ export async function witnessOfHang(master: TrackerAddress, search: LocalSearch)
   const interfaces = search.interfaces ?? (isLoopback(master.host) ? [] : lanAddresses());
   const advertised = await Promise.all(interfaces.map(advertisedInstances));
   const isMaster = (host: string, port: number) => host === master.host && port === master.port;
-  const others = [...(await localAddresses(search)), ...advertised.flat()].filter(({ host, port }) => !isMaster(host, port));
+  const others = [...(await localAddresses(search)), ...advertised.flat()].filter(
+    ({ host, port }) => !isMaster(host, port),
+  );
   const witnesses = others.map(async (other) => {
     const { members } = await askApi(other, '/api/v1/cluster', ClusterSchema, { timeoutMs: ANSWER_MS });
     const hanging = members.filter(({ problems }) => problems.includes('main-thread-hangs'));

@@ -67,7 +67,7 @@ export function howToEmpty(member: Member, members: readonly Member[], target: M
 /** Returns how to move all instances on a member's machine to another cluster. */
 export function howToChangeCluster(member: Member, target: MemberPlace): Phrase {
   const restart = member.launch && restartWithoutData(member.launch, member.id);
-  const asRoot = member.launch?.manager?.kind === 'systemd' ? ', in a shell of root' : '';
+  const asRoot = member.launch?.manager?.kind === 'systemd' ? ', in a root shell' : '';
   return restart ? phrase`run this on its machine${asRoot}: ${restart}` : howToEmpty(member, [member], target);
 }
 

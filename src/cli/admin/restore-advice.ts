@@ -7,7 +7,6 @@ import { dataFolderOf } from '../instance/instance-options.ts';
 import { programName } from '../instance/launch/own-launch.ts';
 import { pastLaunches, withChildren } from '../instance/launch/past-launches.ts';
 import type { InstanceSettings } from '../options/configuration.ts';
-import { INSTANCE_FLAGS } from '../options/instance-flags.ts';
 import { formatCommand } from '../terminal/format-command.ts';
 
 /** A data folder that `restore` has created. */
@@ -36,9 +35,8 @@ export function nextSteps(restored: Restored): string[] {
       OTHERS,
     ];
   }
-  const isUsual = cluster === INSTANCE_FLAGS['--cluster <name>'].default && folder === dataFolderOf({ cluster });
-  const place = isUsual && configured === undefined ? [] : ['--cluster', cluster, '--data', folder];
-  const commandOf = (...words: string[]) => formatCommand([programName(), ...words, ...place]);
+  const commandOf = (...words: string[]) =>
+    formatCommand([programName(), ...words, '--cluster', cluster, '--data', folder]);
   if (configured !== undefined) {
     return [
       `Next: start it with \`${commandOf(configured.command, '--config', configured.file)}\` and your other options.`,

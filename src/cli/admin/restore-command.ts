@@ -50,8 +50,9 @@ export function restoreCommand() {
       printLine(
         `${folder} has the data of the cluster ${header.cluster} as of ${localTime(Date.parse(header.createdAt))}.`,
       );
-      if (isTaken)
+      if (isTaken) {
         printLine(`The earlier data in ${usual} stays as it is. Stop the old cluster before you start the new one.`);
+      }
       if (cluster !== header.cluster) printLine(`The new cluster is called ${cluster}.`);
       const owner = otherOwner(folder);
       if (owner !== undefined) {

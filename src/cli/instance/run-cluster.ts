@@ -201,7 +201,9 @@ class ClusterRun {
   #tellOtherCluster(view: ClusterView): void {
     if (this.#view !== undefined || this.#hasToldOtherCluster) return;
     const replaced = aboutSuccessor(view);
-    const [named] = view.otherCluster?.isNamed && this.#successors?.hasLooked ? aboutOtherCluster(view) : [];
+    // A look may still show that the named cluster is a successor.
+    const isRefused = view.otherCluster?.isNamed && !view.otherCluster.relation && this.#successors?.hasLooked;
+    const [named] = isRefused ? aboutOtherCluster(view) : [];
     const warning = replaced ?? named;
     if (warning === undefined) return;
     this.#hasToldOtherCluster = true;

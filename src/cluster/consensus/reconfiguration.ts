@@ -141,9 +141,10 @@ export class Reconfiguration {
 
   private isGone(member: MemberId): boolean {
     const { membership, timing } = this.state;
-    // With too few voters to spare one, the removal waits.
+    // With too few voters to spare one, the removal of a voter waits.
     const { voters } = membership.current;
-    const atOnce = this.unwanted.has(member) && voters.length >= LEAST_VOTERS && this.canSpare(member);
+    const isNeeded = voters.includes(member) && voters.length < LEAST_VOTERS;
+    const atOnce = this.unwanted.has(member) && !isNeeded && this.canSpare(member);
     return this.silentFor(member) > (atOnce ? timing.livenessMs : timing.replaceAfterMs);
   }
 

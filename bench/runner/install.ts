@@ -1,9 +1,9 @@
 /**
- * Builds Swarmkeeper and lays it out as npm installs it. Node and the libraries come from this checkout, so that only our
- * code differs between versions. A package stays until its sources change.
+ * Builds Swarmkeeper and lays it out as npm installs it. Each version has its own Node and libraries, as its users do.
+ * A package stays until its sources change.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, globSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, globSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildProgram } from '../../test/harness/build-program.ts';
 import { ROOT } from '../../test/tiers.ts';
@@ -74,7 +74,7 @@ function buildPages(): void {
 function layOut(from: string, to: string): void {
   rmSync(to, { recursive: true, force: true });
   for (const part of ['bin', 'dist']) cpSync(join(from, part), join(to, part), { recursive: true });
-  symlinkSync(join(ROOT, 'node_modules'), join(to, 'node_modules'));
+  symlinkSync(realpathSync(join(from, 'node_modules')), join(to, 'node_modules'));
   // It comes last, so a package that has it is complete.
   cpSync(join(from, 'package.json'), join(to, 'package.json'));
 }

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { cp, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ROOT, testFiles } from '../tiers.ts';
-import { type Release, sourceOf } from '../upgrades/releases.ts';
+import { programOf, RELEASES, type Release, sourceOf } from '../upgrades/releases.ts';
 
 /** What a package consists of, apart from its manual. The old examples must keep working too. */
 const PROGRAM = ['bin', 'dist', 'package.json'];
@@ -11,7 +11,7 @@ const PROGRAM = ['bin', 'dist', 'package.json'];
 /** Tests load this module into the serve threads to make them fail. It depends on internals, so it must match the program. */
 const FAULT_INJECTOR = 'test/faults/stall-serving.ts';
 
-const LIBRARIES = ['node_modules', 'bench/rivals/node_modules'];
+const RIVALS = 'bench/rivals/node_modules';
 
 /** The tests in `test/` that are about something else than what commands, routes and the library do. */
 const NOT_PROMISES = [
@@ -42,15 +42,16 @@ export const NOT_PROMISED_TESTS = [
  */
 export async function testsWithProgram(release: Release, installed: string): Promise<string> {
   const source = await sourceOf(release);
-  const root = source.replace(/-source$/, '-promise');
+  const root = source.replace(/-src$/, '-promise');
   await rm(root, { recursive: true, force: true });
   // The tests take earlier releases from the history.
   execFileSync('git', ['clone', '--quiet', '--shared', '--no-checkout', ROOT, root]);
   await cp(source, root, { recursive: true, filter: (path) => path !== join(source, 'node_modules') });
   // Some tests mount the folder elsewhere, where a symbolic link would lead nowhere.
-  for (const folder of LIBRARIES.filter((each) => existsSync(join(ROOT, each)))) {
-    execFileSync('cp', ['--archive', '--link', join(ROOT, folder), join(root, folder)]);
-  }
+  const link = (from: string, to: string) => execFileSync('cp', ['--archive', '--link', from, join(root, to)]);
+  link(await realpath(join(installed, 'node_modules')), 'node_modules');
+  if (existsSync(join(ROOT, RIVALS))) link(join(ROOT, RIVALS), RIVALS);
+  await provideReleases(root);
   for (const part of PROGRAM) {
     await rm(join(root, part), { recursive: true, force: true });
     await cp(join(installed, part), join(root, part), { recursive: true });
@@ -60,6 +61,16 @@ export async function testsWithProgram(release: Release, installed: string): Pro
   await rm(join(root, 'src/cli/main.ts'));
   await writeFile(join(root, 'src/index.ts'), "export * from '../dist/index.js';\n");
   return root;
+}
+
+/** The tests would build earlier releases with the program's libraries, which these may not accept. So they get ours ready-made. */
+async function provideReleases(root: string): Promise<void> {
+  const folder = join(root, 'test/upgrades/releases');
+  await mkdir(folder, { recursive: true });
+  for (const release of RELEASES) {
+    await symlink(await sourceOf(release), join(folder, `${release.commit}-source`));
+    await symlink(join(await programOf(release), '../..'), join(folder, `${release.commit}-package`));
+  }
 }
 
 /** Returns the test files that use the program only from outside. Those that measure time are left out. */

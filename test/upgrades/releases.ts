@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { chmod, cp, mkdir, mkdtempDisposable, readFile, rename, rm, symlink } from 'node:fs/promises';
+import { chmod, cp, mkdir, mkdtempDisposable, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { inSoak } from '../../src/runtime/testing/variants.ts';
+import { forNpm } from '../package/build-package.ts';
 
 const run = promisify(execFile);
 const ROOT = join(import.meta.dirname, '../..');
@@ -13,17 +14,19 @@ export interface Release {
   readonly commit: string;
   /** The highest feature level that it supports. */
   readonly level: number;
+  /** The commit whose lock file has its libraries: its own, or a later one with the same versions. */
+  readonly libraries: string;
 }
 
 /** All releases, oldest first. After a release, add it here. */
 export const RELEASES: readonly Release[] = [
-  { version: '0.1.0', commit: '58084bb', level: 1 },
-  { version: '0.2.0', commit: '1971003', level: 2 },
-  { version: '0.3.0', commit: 'bcc293bf', level: 3 },
-  { version: '0.4.0', commit: '7e812829', level: 4 },
-  { version: '0.5.0', commit: '348eabf0', level: 4 },
-  { version: '0.6.0', commit: 'e08745cc', level: 4 },
-  { version: '0.7.0', commit: '08551a80', level: 4 },
+  { version: '0.1.0', commit: '58084bb', level: 1, libraries: '08551a80' },
+  { version: '0.2.0', commit: '1971003', level: 2, libraries: '08551a80' },
+  { version: '0.3.0', commit: 'bcc293bf', level: 3, libraries: '08551a80' },
+  { version: '0.4.0', commit: '7e812829', level: 4, libraries: '08551a80' },
+  { version: '0.5.0', commit: '348eabf0', level: 4, libraries: '08551a80' },
+  { version: '0.6.0', commit: 'e08745cc', level: 4, libraries: '08551a80' },
+  { version: '0.7.0', commit: '08551a80', level: 4, libraries: '08551a80' },
 ];
 
 export const LAST_RELEASE: Release = RELEASES.at(-1)!;
@@ -42,12 +45,11 @@ export function releasesFrom(version: string): readonly Release[] {
 }
 
 /**
- * Returns a folder with all files of a release, from the git history. Its libraries are those of this checkout.
- * @throws Error if the history is missing (a shallow clone), or if this checkout lacks a dependency of that release
+ * Returns a folder with all files of a release, from the git history, and with its own libraries.
+ * @throws Error if the history is missing (a shallow clone)
  */
 export function sourceOf(release: Release): Promise<string> {
-  return folderFor(`${release.commit}-source`, async (folder) => {
-    await requireLibraries(release);
+  return releaseFolder(release, 'src', async (folder) => {
     const archive = join(folder, 'release.tar');
     await run('git', ['archive', '--output', archive, release.commit], { cwd: ROOT });
     await run('tar', ['-xf', archive, '-C', folder]);
@@ -57,26 +59,45 @@ export function sourceOf(release: Release): Promise<string> {
 
 /** Returns the path of `bin/swarmkeeper` in a release that is built as its package was. @throws as `sourceOf` */
 export async function programOf(release: Release): Promise<string> {
-  const installed = await folderFor(`${release.commit}-package`, async (folder) => {
+  const built = await releaseFolder(release, 'built', async (folder) => {
     await using building = await mkdtempDisposable(`${folder}-build-`);
     await cp(await sourceOf(release), building.path, { recursive: true, verbatimSymlinks: true });
     const script = existsSync(join(building.path, 'build.ts')) ? 'build.ts' : 'packaging/build.ts';
     await run(process.execPath, [script], { cwd: building.path });
     for (const part of ['bin', 'dist', 'package.json']) await rename(join(building.path, part), join(folder, part));
   });
-  return join(installed, 'bin/swarmkeeper');
+  return join(built, 'bin/swarmkeeper');
 }
 
-/** @throws Error unless this checkout has the dependencies of the release, in the same versions */
-async function requireLibraries({ version: release, commit }: Release): Promise<void> {
-  const { stdout } = await run('git', ['show', `${commit}:package.json`], { cwd: ROOT });
-  const { dependencies } = JSON.parse(stdout) as { dependencies: Record<string, string> };
-  for (const [name, version] of Object.entries(dependencies)) {
-    const installed = JSON.parse(await readFile(join(ROOT, 'node_modules', name, 'package.json'), 'utf8'));
-    if (installed.version !== version) {
-      throw new Error(`${release} needs ${name} ${version}, not ${installed.version}: install its own here`);
-    }
-  }
+/** Returns a `node_modules` with the libraries and the Node of a release. The first call needs the package registry. */
+export function librariesOf({ libraries: commit }: Release): Promise<string> {
+  if (!installed.has(commit)) installed.set(commit, installLibraries(commit));
+  return installed.get(commit)!;
+}
+
+/** By commit. Several releases ask at the same time. */
+const installed = new Map<string, Promise<string>>();
+
+async function installLibraries(commit: string): Promise<string> {
+  const fileOf = async (name: string) => (await run('git', ['show', `${commit}:${name}`], { cwd: ROOT })).stdout;
+  const folder = await folderFor(`${commit}-libraries`, async (folder) => {
+    // The release's own scripts would build it.
+    const manifest = { ...JSON.parse(await fileOf('package.json')), scripts: {} };
+    await writeFile(join(folder, 'package.json'), JSON.stringify(manifest));
+    await writeFile(join(folder, 'package-lock.json'), await fileOf('package-lock.json'));
+    const env = { ...forNpm(process.env), UV_THREADPOOL_SIZE: '1' };
+    await run('npm', ['ci', '--include=dev', '--ignore-scripts=false', '--prefix', '.'], { cwd: folder, env });
+  });
+  return join(folder, 'node_modules');
+}
+
+/** Like `folderFor`, and links the release's libraries into the folder. */
+async function releaseFolder(release: Release, kind: string, fill: (folder: string) => Promise<void>): Promise<string> {
+  const libraries = await librariesOf(release);
+  return await folderFor(`${release.commit}-${kind}`, async (folder) => {
+    await fill(folder);
+    await symlink(relative(folder, libraries), join(folder, 'node_modules'));
+  });
 }
 
 /**
@@ -90,7 +111,6 @@ async function folderFor(name: string, fill: (folder: string) => Promise<void>):
   await using part = await mkdtempDisposable(`${folder}-`);
   try {
     await fill(part.path);
-    await symlink(relative(folder, join(ROOT, 'node_modules')), join(part.path, 'node_modules'));
     await chmod(part.path, 0o755);
     await rename(part.path, folder);
   } catch (error) {

@@ -131,6 +131,7 @@ export const ClusterSchema = z
         address: z.string(),
         memberPort: hostPort,
         isNamed: z.boolean().meta({ description: 'Whether this instance was told to join it' }),
+        clusterId: z.string().optional().meta({ description: 'The ID of that cluster, if `relation` is set' }),
         relation: z.enum(['successor', 'predecessor']).optional().meta({
           description:
             'Set if `restore` has made that cluster from this one, or this one from that one. Since release 0.8.0',

@@ -169,6 +169,7 @@ export interface OtherCluster {
   readonly memberPort: number;
   /** True if the operator has named that member as one of this instance's cluster. */
   readonly isNamed: boolean;
+  readonly clusterId?: string | undefined;
   /** Set if a restore has made that cluster from this one (`successor`), or this one from that one. */
   readonly relation?: 'successor' | 'predecessor' | undefined;
 }

@@ -79,11 +79,24 @@ test('a machine with old data finds a cluster that was restored elsewhere with a
   const old = await up('a');
   await machines.run('a', `scp ${KEY} ${lan.host('b').address}:`);
   await machines.run('b', 'swarmkeeper keygen --out admin.token');
-  await up('b', `--member ${lan.host('a').address}:6968 --key-file cluster.key --admin-token-file admin.token`);
+  const slave = await up(
+    'b',
+    `--member ${lan.host('a').address}:6968 --key-file cluster.key --admin-token-file admin.token`,
+  );
   // A slave's commands need no option, although it has a token.
   await machines.run('b', `swarmkeeper backup saved && scp saved ${lan.host('new').address}:`);
-  await machines.cutPower('b');
+  await machines.run('b', `scp saved ${lan.host('a').address}:`);
+  await machines.interrupt(slave);
+  await machines.run('a', 'swarmkeeper members remove b');
   await machines.interrupt(old);
+
+  // `up` does not start a restored backup by itself, but says so.
+  const restored = await machines.run('a', 'swarmkeeper restore saved');
+  const again = await up('a');
+  const unused = /^warning: this is not the restored backup .* run `(.*)`/m.exec(again.stderr);
+  assert.equal(unused?.[1], /^Next: .*?`(.*?)`/m.exec(restored)![1]);
+  await machines.interrupt(again);
+
   await machines.run('new', 'swarmkeeper restore saved');
   await up('new');
 
@@ -93,6 +106,8 @@ test('a machine with old data finds a cluster that was restored elsewhere with a
   const status = await machines.run('a', 'swarmkeeper status');
   assert.equal(status.match(/^warning/gm)?.length, 1, status);
   assert.equal(advice.exec(status)?.[2], command);
+  assert.match(await machines.run('a', 'swarmkeeper backup old 2>&1'), /^warning: this command uses the old cluster/);
+  assert.match(await machines.run('new', 'swarmkeeper status'), /^warning: another cluster .* it is the old one/m);
   await machines.interrupt(stale);
   await machines.run('new', `scp ${KEY} ${lan.host('a').address}:`);
   await machines.run('a', `cp cluster.key ${keyFile}`);

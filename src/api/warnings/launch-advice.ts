@@ -16,7 +16,7 @@ import {
 import { command, type Phrase, phrase } from './phrase.ts';
 
 /** Where a member listens for the other members. */
-export type MemberPlace = Pick<Member, 'address' | 'memberPort'>;
+export type MemberPlace = Pick<Member, 'address' | 'memberPort'> & { readonly clusterId?: string | undefined };
 
 /** Returns how to start a dead member. */
 export function howToStart(member: Member, members: readonly Member[]): Phrase {
@@ -85,10 +85,12 @@ export function howToRestore({ id, launch }: Member): Phrase {
   return phrase`${restore(folder)} and ${commandInFolder(launch, folder)}`;
 }
 
-function joinWithoutData({ id }: Member, launch: Launch, { address, memberPort }: MemberPlace): Phrase {
+function joinWithoutData({ id }: Member, launch: Launch, { address, memberPort, clusterId }: MemberPlace): Phrase {
   // Members that a broker connects have no port.
   const member = memberPort ? authority(address, memberPort) : undefined;
-  return commandInFolder(launch, newFolder(launch, 'joined', id), member);
+  // A folder that is named after the new cluster cannot have the data of an earlier one. The first digits of its ID change slowly.
+  const folder = newFolder(launch, 'joined', clusterId?.slice(9) ?? id);
+  return commandInFolder(launch, folder, member);
 }
 
 /** `up` cannot start while some of its instances still run. */

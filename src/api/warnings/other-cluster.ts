@@ -29,7 +29,7 @@ export function* aboutOtherCluster(cluster: KnownCluster): Iterable<ClusterWarni
   if (other?.relation === 'predecessor') {
     yield {
       kind: 'earlier-cluster',
-      cause: phrase`another cluster with this name runs at ${other.address}; it is the old one, and keeps this one from answering by multicast`,
+      cause: phrase`another cluster with this name runs at ${other.address}; it is the old one, and peers that search by multicast may use it`,
       advice: phrase`run ${command('swarmkeeper status')} on that machine, which says how to join this cluster`,
     };
   } else if (other && (other.isNamed || master === null)) {

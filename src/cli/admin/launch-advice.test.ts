@@ -140,6 +140,11 @@ test('an instance of a replaced cluster gets one warning, whatever else is wrong
   }
 });
 
+test('the folder for joining is named after the new cluster, so that it has the data of no earlier one', () => {
+  const otherCluster = { ...SUCCESSOR, clusterId: '01a2e1b2-c2a9-757c-bd0f-fc96e9f5f00d' };
+  assert.match(clusterWarnings({ ...clusterOf(launchOfUp(), {}), otherCluster })[0], /--data \/d\/joined-c2a9757c /);
+});
+
 test('a restored cluster is never told to join the old one', () => {
   const otherCluster = { ...SUCCESSOR, isNamed: true, relation: 'predecessor' } as const;
   const restored = { ...clusterOf(launchOfUp(), {}, DEAD, DEAD), master: null, otherCluster };

@@ -20,6 +20,8 @@ export interface Restored {
 /** The service of the Debian package has the folder of each cluster here. */
 const SERVICE_DATA = '/var/lib/swarmkeeper';
 const OTHERS = 'Then start the other instances with empty data folders. They join it and copy the data.';
+const NEW_KEY =
+  'A backup has no key. Give the old one with --key-file, or `up --lan` makes a new one that all machines need.';
 const OTHERS_OF_UP =
   'It prints the command for the other machines. A machine that still has old data then says what to do.';
 
@@ -55,6 +57,7 @@ export function nextSteps(restored: Restored): string[] {
   }
   return [
     `Next: start it with \`${commandOf('up', '--lan')}\`, or with \`${commandOf('tracker')}\` and your other options.`,
+    NEW_KEY,
     OTHERS,
   ];
 }

@@ -1,14 +1,14 @@
 import type { OtherCluster } from '../../api/warnings/warning-types.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
-import { findSuccessor } from '../tracker-client/new-cluster.ts';
+import { findRelative } from '../tracker-client/related-cluster.ts';
 import type { ClusterView } from './cluster-watch.ts';
 
 const LOOK_EVERY_MS = 10_000;
 
-/** Looks in the background for a new cluster that has replaced the one of `up`; see `findSuccessor`. */
-export class SuccessorWatch {
+/** Looks in the background for the old or the new cluster beside the one of `up`; see `findRelative`. */
+export class RelativeWatch {
   readonly #instance: TrackerAddress;
-  #successor: OtherCluster | undefined;
+  #relative: OtherCluster | undefined;
   #nextLookAtMs = 0;
   #hasLooked = false;
 
@@ -22,14 +22,16 @@ export class SuccessorWatch {
 
   /** Returns the view with the result of the last look, and begins the next one if it is due. */
   complete(view: ClusterView): ClusterView {
-    if (performance.now() >= this.#nextLookAtMs) void this.#look(view);
+    // A healthy cluster looks only when this machine returns.
+    const isInDoubt = !this.#hasLooked || this.#relative !== undefined || view.members.some(({ alive }) => !alive);
+    if (isInDoubt && performance.now() >= this.#nextLookAtMs) void this.#look(view);
     if (view.otherCluster?.relation !== undefined) return view;
-    return { ...view, otherCluster: this.#successor ?? view.otherCluster };
+    return { ...view, otherCluster: this.#relative ?? view.otherCluster };
   }
 
   async #look(view: ClusterView): Promise<void> {
     this.#nextLookAtMs = performance.now() + LOOK_EVERY_MS;
-    this.#successor = await findSuccessor(view, this.#instance);
+    this.#relative = await findRelative(view, this.#instance);
     this.#hasLooked = true;
   }
 }

@@ -19,8 +19,9 @@ import { type ClusterView, ClusterWatch } from './cluster-watch.ts';
 import { InstanceProcess } from './instance-process.ts';
 import { type Invitation, invitationLines, joiningCommand } from './lan-cluster.ts';
 import { announceUrls, pagesUrl } from './listening.ts';
+import { RelativeWatch } from './relative-watch.ts';
 import { warnOfInterval } from './short-interval.ts';
-import { SuccessorWatch } from './successor-watch.ts';
+import { aboutUnusedRestores } from './unused-restores.ts';
 import { viewLines } from './view-lines.ts';
 
 export interface ClusterPlan {
@@ -81,7 +82,7 @@ class ClusterRun {
   #master: string | null = null;
   #stopping = false;
   /** Undefined without --lan, and until the instances run. */
-  #successors: SuccessorWatch | undefined;
+  #relatives: RelativeWatch | undefined;
   #hasToldOtherCluster = false;
   #toldUrls: readonly string[] = [];
   /** Ends that were already reported while other instances were running. */
@@ -108,6 +109,7 @@ class ClusterRun {
 
   /** Runs until all instances have ended. @throws {CommandError} always */
   async #runOn(): Promise<void> {
+    const unusedRestores = aboutUnusedRestores(this.#plan.launch);
     // The peer starts first, because the instances need the address of its pages.
     const peerPages = await this.#startPeer();
     if (this.#stopping) return;
@@ -115,8 +117,9 @@ class ClusterRun {
     await Promise.all(this.#instances.map((instance) => this.#start(instance)));
     this.#welcome();
     warnOfInterval(this.#plan);
+    for (const warning of unusedRestores) printError(`warning: ${warning}`);
     const { hosts, clientPort } = this.#instances[0].listening!;
-    if (this.#plan.invitation) this.#successors = new SuccessorWatch({ host: hosts[0], port: clientPort });
+    if (this.#plan.invitation) this.#relatives = new RelativeWatch({ host: hosts[0], port: clientPort });
     void this.#watchPeer();
     const ends = this.#instances.map(async (instance) => {
       const end = await instance.ended;
@@ -176,7 +179,7 @@ class ClusterRun {
     let warnAtMs = this.#plan.joins.length > 0 ? performance.now() + JOINING_MS : Number.POSITIVE_INFINITY;
     while (!this.#stopping) {
       const seen = await this.#watch.look();
-      const view = seen && (this.#successors?.complete(seen) ?? seen);
+      const view = seen && (this.#relatives?.complete(seen) ?? seen);
       if (this.#stopping) return;
       this.#tellMaster(view);
       if (view !== undefined) this.#tellOtherCluster(view);
@@ -202,7 +205,7 @@ class ClusterRun {
     if (this.#view !== undefined || this.#hasToldOtherCluster) return;
     const replaced = aboutSuccessor(view);
     // A look may still show that the named cluster is a successor.
-    const isRefused = view.otherCluster?.isNamed && !view.otherCluster.relation && this.#successors?.hasLooked;
+    const isRefused = view.otherCluster?.isNamed && !view.otherCluster.relation && this.#relatives?.hasLooked;
     const [named] = isRefused ? aboutOtherCluster(view) : [];
     const warning = replaced ?? named;
     if (warning === undefined) return;
@@ -231,9 +234,10 @@ class ClusterRun {
 
   #tellMaster(view: ClusterView | undefined): void {
     const master = view?.master ?? null;
-    if (master === this.#master) return;
-    this.#master = master;
     const name = view?.members.find(({ id }) => id === master)?.name ?? null;
+    // An instance that joins knows the master's ID before its name.
+    if (master === this.#master || (master !== null && name === null)) return;
+    this.#master = master;
     const term = view?.term ?? null;
     this.#tell(
       { event: 'master', id: master, name, term },

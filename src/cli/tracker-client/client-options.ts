@@ -12,7 +12,6 @@ import {
   trackerHost,
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
-import { printError } from '../terminal/output.ts';
 
 /** These commands need only the API. The others speak the tracker protocol by UDP, so they cannot use HTTPS. */
 const API_COMMANDS: ReadonlySet<string> = new Set<CommandName>([
@@ -91,15 +90,12 @@ export async function trackerToAsk(
  */
 export async function trackerToChange(options: SearchOptions): Promise<TrackerAddress> {
   const found = await trackerToAsk(options);
-  const local = await instanceBeside(found, options);
-  if (local === undefined) return found;
-  const { areNamesakes } = await import('./new-cluster.ts');
-  if (await areNamesakes(local, found)) {
-    printError(
-      `warning: using this machine's instance, although another cluster with its name runs at ${found.host}; see \`swarmkeeper status\``,
-    );
-  }
-  return local;
+  if (options.tracker) return found;
+  const chosen = (await instanceBeside(found, options)) ?? found;
+  const { mayBeHere } = await import('./local-instance.ts');
+  const { warnIfReplaced } = await import('./related-cluster.ts');
+  if (mayBeHere(chosen.host)) await warnIfReplaced(chosen, found);
+  return chosen;
 }
 
 /** Returns an instance on this machine, if a search has found one on another machine. */

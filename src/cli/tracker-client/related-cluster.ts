@@ -1,11 +1,13 @@
 // An instance meets other clusters only if they have its key. A cluster that was restored on a new machine has another key, so the
-// commands on the old instance's machine look for it in the way of a client.
+// commands look for such relatives as a client would.
 
 import { ClusterSchema, HealthSchema, type Identity, IdentitySchema } from '../../api/cluster-schemas.ts';
 import { quorumOf } from '../../api/warnings/member-advice.ts';
 import type { KnownCluster, OtherCluster } from '../../api/warnings/warning-types.ts';
 import { isEarlier, isSuccessor } from '../../cluster/engine/cluster-uuid.ts';
+import { isLoopback } from '../../net/address.ts';
 import { FIXED_MEMBER_PORT, type TrackerAddress } from '../options/option-values.ts';
+import { printError } from '../terminal/output.ts';
 import { advertisedInstances } from './advertised-instances.ts';
 import { askApi } from './api-client.ts';
 
@@ -30,12 +32,13 @@ function hasMajority(cluster: KnownCluster): boolean {
 }
 
 /**
- * Returns a new cluster that has replaced this one, if the instance has not noticed that itself. That is a cluster with the same name
- * that was restored from this one; or, if this one has no majority, any later one that serves clients.
- * @param instance the one that has described the cluster
+ * Returns a cluster with the same name that has replaced this one, or else one that this one has replaced; undefined if the instance has
+ * noticed that itself. A cluster replaces the one from which it was restored. While it serves clients, it also replaces an earlier one
+ * without a majority.
+ * @param instance the one on this machine that has described the cluster
  * @param found a master that has answered a search
  */
-export async function findSuccessor(
+export async function findRelative(
   cluster: KnownCluster,
   instance: TrackerAddress,
   found?: TrackerAddress,
@@ -43,27 +46,49 @@ export async function findSuccessor(
   const { members, otherCluster: other } = cluster;
   if (other?.relation !== undefined) return undefined;
   const dead = members.filter(({ alive, address }) => !alive && address !== '');
-  if (dead.length === 0 && other === null) return undefined;
   const candidates = [
     ...(found ? [found] : []),
     ...(other ? [{ host: other.address, port: instance.port }] : []),
     ...dead.map(({ address, clientPort }) => ({ host: address, port: clientPort })),
-    ...(await advertisedInstances(instance.host)),
+    ...(isLoopback(instance.host) ? [] : await advertisedInstances(instance.host)),
   ];
-  const ownId = (await identityOf(instance))?.clusterId;
+  const ownId = candidates.length > 0 ? (await identityOf(instance))?.clusterId : undefined;
   if (!ownId) return undefined;
-  const hasReplaced = async (candidate: TrackerAddress) => {
+  const examine = async (candidate: TrackerAddress): Promise<Relative[]> => {
     const identity = await identityOf(candidate);
-    if (identity?.cluster !== cluster.cluster || identity.clusterId === null) return false;
-    if (isSuccessor(identity.clusterId, ownId)) return true;
-    return !hasMajority(cluster) && isEarlier(ownId, identity.clusterId) && (await serves(candidate));
+    if (identity?.cluster !== cluster.cluster || identity.clusterId === null) return [];
+    const { clusterId } = identity;
+    if (isSuccessor(ownId, clusterId)) return [{ candidate, clusterId, relation: 'predecessor' }];
+    const isLater = !hasMajority(cluster) && isEarlier(ownId, clusterId);
+    const hasReplaced = isSuccessor(clusterId, ownId) || (isLater && (await serves(candidate)));
+    return hasReplaced ? [{ candidate, clusterId, relation: 'successor' }] : [];
   };
-  const verdicts = await Promise.all(candidates.map(hasReplaced));
-  const successor = candidates[verdicts.indexOf(true)];
-  if (successor === undefined) return undefined;
-  if (successor.host === other?.address) return { ...other, relation: 'successor' };
-  const memberPort = await memberPortOf(successor);
-  return { address: successor.host, memberPort, isNamed: false, relation: 'successor', isUnmet: other === null };
+  const relatives = (await Promise.all(candidates.map(examine))).flat();
+  const [newest] = relatives.sort(
+    (a, b) => Number(isEarlier(a.clusterId, b.clusterId)) - Number(isEarlier(b.clusterId, a.clusterId)),
+  );
+  if (newest === undefined) return undefined;
+  const { candidate, clusterId, relation } = newest;
+  if (candidate.host === other?.address) return { ...other, clusterId, relation };
+  const memberPort = await memberPortOf(candidate);
+  return { address: candidate.host, memberPort, isNamed: false, clusterId, relation, isUnmet: other === null };
+}
+
+interface Relative {
+  readonly candidate: TrackerAddress;
+  readonly clusterId: string;
+  readonly relation: 'successor' | 'predecessor';
+}
+
+/** Warns if the cluster of this machine's instance has been replaced. Its changes and backups are then of little use. */
+export async function warnIfReplaced(instance: TrackerAddress, found: TrackerAddress): Promise<void> {
+  // An instance may show its cluster only to the holders of a token.
+  const cluster = await askApi(instance, '/api/v1/cluster', ClusterSchema).catch(() => undefined);
+  const other = cluster && ((await findRelative(cluster, instance, found)) ?? cluster.otherCluster);
+  if (other?.relation !== 'successor') return;
+  printError(
+    `warning: this command uses the old cluster on this machine, although a new one runs at ${other.address}; see \`swarmkeeper status\``,
+  );
 }
 
 function serves(instance: TrackerAddress): Promise<boolean> {

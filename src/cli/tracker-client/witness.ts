@@ -5,7 +5,7 @@ import type { TrackerAddress } from '../options/option-values.ts';
 import { advertisedInstances } from './advertised-instances.ts';
 import { askApi } from './api-client.ts';
 import { type LocalSearch, localAddresses } from './local-instance.ts';
-import { identityOf } from './new-cluster.ts';
+import { identityOf } from './related-cluster.ts';
 
 /** Another instance may have to load its API first. */
 const ANSWER_MS = 3_000;

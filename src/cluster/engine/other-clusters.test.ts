@@ -30,9 +30,10 @@ test('describes the newest successor, before a named cluster and before the one 
   others.met(newClusterId(3), '10.0.0.3', 3);
   assert.deepEqual(others.describe(own), { address: '10.0.0.3', memberPort: 3, isNamed: false });
   assert.deepEqual(others.describe(own, named), { address: '10.0.0.2', memberPort: 2, isNamed: true });
-  others.met(successorId(own, 5), '10.0.0.5', 5);
+  const clusterId = successorId(own, 5);
+  others.met(clusterId, '10.0.0.5', 5);
   others.met(successorId(own, 4), '10.0.0.4', 4);
-  const newest = { address: '10.0.0.5', memberPort: 5, isNamed: false, relation: 'successor' };
+  const newest = { address: '10.0.0.5', memberPort: 5, isNamed: false, clusterId, relation: 'successor' };
   assert.deepEqual(others.describe(own, named), newest);
 });
 

@@ -49,7 +49,8 @@ export class OtherClusters {
     const other = newest ?? places.at(0);
     if (other === undefined) return undefined;
     const relation = relationOf(other.cluster, own);
-    return { address: other.host, memberPort: other.port, isNamed: other === named, ...(relation && { relation }) };
+    const place = { address: other.host, memberPort: other.port, isNamed: other === named };
+    return relation === undefined ? place : { ...place, clusterId: other.cluster!, relation };
   }
 }
 

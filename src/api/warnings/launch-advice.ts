@@ -61,14 +61,14 @@ export function howToEmpty(member: Member, members: readonly Member[], target: M
   if (manager !== null || (up !== null && (!up.isLan || launchBeside(member, members) !== launch))) {
     return phrase`stop it, move the files *.db* out of ${data}, and start it again (${howToStart(member, members)})`;
   }
-  return phrase`stop the instance, and run this on its machine: ${joinWithoutData(member, launch, target)}`;
+  return phrase`on its machine, stop the instance and run ${joinWithoutData(member, launch, target)}`;
 }
 
 /** Returns how to move all instances on a member's machine to another cluster. */
 export function howToChangeCluster(member: Member, target: MemberPlace): Phrase {
   const restart = member.launch && restartWithoutData(member.launch, member.id);
   const asRoot = member.launch?.manager?.kind === 'systemd' ? ', in a root shell' : '';
-  return restart ? phrase`run this on its machine${asRoot}: ${restart}` : howToEmpty(member, [member], target);
+  return restart ? phrase`on its machine${asRoot}, run ${restart}` : howToEmpty(member, [member], target);
 }
 
 /** Returns how to make a new cluster on a member's machine from the backup FILE. */

@@ -10,7 +10,7 @@ export function warningLines(warning: ClusterWarning): string[] {
   if (kind !== 'replaced' || typeof command !== 'object' || !('command' in command)) {
     return [`warning: ${warningText(warning)}`];
   }
-  const before = plainText(advice.slice(0, at)).trim();
+  const before = plainText(advice.slice(0, at)).replace(/:? *$/, ':');
   const after = plainText(advice.slice(at + 1)).trim();
   return [`warning: ${plainText(cause)}: ${before}`, '', `  ${command.command}`, '', ...(after === '' ? [] : [after])];
 }

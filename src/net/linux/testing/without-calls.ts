@@ -19,10 +19,11 @@ export function takeAway(name: string, absence: Absence): void {
 const { load } = koffi;
 const errors = koffi.os.errno as Record<string, number>;
 
-function loadWithout(path: string | null): { func(prototype: string): unknown } {
+function loadWithout(path: string | null): { func(prototype: string): unknown; symbol(name: string): unknown } {
   if (process.env.WITHOUT_CALLS === 'library') throw new Error('there is no binary for this system');
   const library = load(path);
   return {
+    symbol: (name) => library.symbol(absenceOf(name) === 'symbol' ? `no_${name}` : name),
     func(prototype) {
       const [, name] = /(\w+)\(/.exec(prototype)!;
       declaredCalls.add(name);

@@ -25,6 +25,7 @@ export async function useNativeCalls(folder: string): Promise<boolean> {
   libc?.adviseHugePages(new Uint8Array(64 * 1024));
   libc?.releaseFreedMemory();
   (await import('../../../net/linux/malloc-thresholds.ts')).fixMallocThresholds();
+  (await loadNative(() => import('../../../net/linux/skip-destructors.ts')))?.skipDestructors();
   return await hasNativeSockets();
 }
 

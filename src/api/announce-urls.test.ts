@@ -21,7 +21,8 @@ test('each known address counts once, also that of an old release', () => {
 });
 
 test('all UDP URLs come first, in the order of their addresses', () => {
-  const [first, second] = [both('10.0.0.9:6969'), both('10.0.0.10:6969')];
+  const first = both('10.0.0.9:6969');
+  const second = both('10.0.0.10:6969');
   const urls = announceUrlsOf([member('10.0.0.10'), member('10.0.0.9')], false);
   assert.deepEqual(urls, [first[0], second[0], first[1], second[1]]);
 });

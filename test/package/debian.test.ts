@@ -103,7 +103,8 @@ test('the package runs the tracker as a service', { skip }, async () => {
 });
 
 test("the manual's timer makes backups, and deletes only its own old ones", { skip }, async () => {
-  const [service, timer] = ['swarmkeeper-backup.service', 'swarmkeeper-backup.timer'];
+  const service = 'swarmkeeper-backup.service';
+  const timer = 'swarmkeeper-backup.timer';
   const page = 'operating/backups.md';
   const backups = '/var/lib/swarmkeeper-backups';
   const listed = () => booted.run('ls', backups).trim().split('\n');

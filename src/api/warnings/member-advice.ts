@@ -21,11 +21,10 @@ export function adviceForDead(cluster: KnownCluster, tracker: string): Map<Membe
   const spares = members.filter(({ voter, alive }) => alive && !voter);
   const dead = members.filter(({ alive }) => !alive);
   const replaced = takeSuccessors(dead, spares);
-  const hasMajority = voters.filter(({ alive }) => alive).length >= quorumOf(cluster);
   let surplus = voters.length - LEAST_VOTERS;
   const adviceFor = (member: Member): Phrase => {
     const restart = phrase`start it again (${howToStart(member, members)})`;
-    if (!hasMajority) return unlessJoining(cluster, restart);
+    if (!hasMajority(cluster)) return unlessJoining(cluster, restart);
     const removal = command(`swarmkeeper members remove ${argumentFor(member, dead)} --tracker ${tracker}`);
     const remove = phrase`${removal} on the machine at that address, or with the admin token`;
     if (replaced.has(member)) {
@@ -101,6 +100,10 @@ export function howToAdd({ joinCommand, members, self }: KnownCluster): Phrase {
 /** The public command hides the program's path, and so works only in a checkout. A reader who may see the launch gets that path. */
 function withProgramOf({ program, isWindows }: Launch, joinCommand: string): string {
   return joinCommand.replace(/^bin\/swarmkeeper/, () => commandText([program], isWindows));
+}
+
+export function hasMajority(cluster: KnownCluster): boolean {
+  return cluster.members.filter(({ voter, alive }) => voter && alive).length >= quorumOf(cluster);
 }
 
 /** Returns how many voters must be alive so that there can be a master. Release 0.1.0 does not say it. */

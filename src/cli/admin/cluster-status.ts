@@ -10,7 +10,7 @@ import { announceLines } from '../tracker-client/announce-lines.ts';
 import { askApi } from '../tracker-client/api-client.ts';
 import { clusterLines, warningText } from '../tracker-client/cluster-lines.ts';
 import { mayBeHere } from '../tracker-client/local-instance.ts';
-import { areNamesakes, findRelative } from '../tracker-client/related-cluster.ts';
+import { areNamesakes, findRelatedCluster } from '../tracker-client/related-cluster.ts';
 import { warningLines } from '../tracker-client/warning-lines.ts';
 import { pastEvents } from './cluster-events.ts';
 import { adviceLines, stallAdvice } from './stall-advice.ts';
@@ -72,16 +72,16 @@ interface Described {
 async function describe(tracker: TrackerAddress, isNamed: boolean, found?: TrackerAddress): Promise<Described> {
   const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
   const isOwn = !isNamed && mayBeHere(tracker.host);
-  const relative = isOwn ? await findRelative(cluster, tracker, found) : undefined;
-  return { tracker, cluster: { ...cluster, otherCluster: relative ?? cluster.otherCluster }, isOwn };
+  const related = isOwn ? await findRelatedCluster(cluster, tracker, found) : undefined;
+  return { tracker, cluster: { ...cluster, otherCluster: related ?? cluster.otherCluster }, isOwn };
 }
 
 /** Describes this machine's instance if an old and a new cluster both run, or if the master that answers is of another one. */
 async function strayInstance(local: TrackerAddress, found: TrackerAddress): Promise<Described | undefined> {
   // The master's reply is still worth showing.
   const own = await describe(local, false, found).catch(() => undefined);
-  const hasRelative = own?.cluster.otherCluster?.relation !== undefined;
-  return hasRelative || (await areNamesakes(local, found)) ? own : undefined;
+  const hasRelatedCluster = own?.cluster.otherCluster?.relation !== undefined;
+  return hasRelatedCluster || (await areNamesakes(local, found)) ? own : undefined;
 }
 
 function httpsLines(https: Https): string[] {

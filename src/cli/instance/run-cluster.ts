@@ -19,7 +19,7 @@ import { type ClusterView, ClusterWatch } from './cluster-watch.ts';
 import { InstanceProcess } from './instance-process.ts';
 import { type Invitation, invitationLines, joiningCommand } from './lan-cluster.ts';
 import { announceUrls, pagesUrl } from './listening.ts';
-import { RelativeWatch } from './relative-watch.ts';
+import { RelatedClusterWatch } from './related-cluster-watch.ts';
 import { warnOfInterval } from './short-interval.ts';
 import { aboutUnusedRestores } from './unused-restores.ts';
 import { viewLines } from './view-lines.ts';
@@ -82,7 +82,7 @@ class ClusterRun {
   #master: string | null = null;
   #stopping = false;
   /** Undefined without --lan, and until the instances run. */
-  #relatives: RelativeWatch | undefined;
+  #relatedWatch: RelatedClusterWatch | undefined;
   #hasToldOtherCluster = false;
   #toldUrls: readonly string[] = [];
   /** Ends that were already reported while other instances were running. */
@@ -119,7 +119,7 @@ class ClusterRun {
     warnOfInterval(this.#plan);
     for (const warning of unusedRestores) printError(`warning: ${warning}`);
     const { hosts, clientPort } = this.#instances[0].listening!;
-    if (this.#plan.invitation) this.#relatives = new RelativeWatch({ host: hosts[0], port: clientPort });
+    if (this.#plan.invitation) this.#relatedWatch = new RelatedClusterWatch({ host: hosts[0], port: clientPort });
     void this.#watchPeer();
     const ends = this.#instances.map(async (instance) => {
       const end = await instance.ended;
@@ -179,7 +179,7 @@ class ClusterRun {
     let warnAtMs = this.#plan.joins.length > 0 ? performance.now() + JOINING_MS : Number.POSITIVE_INFINITY;
     while (!this.#stopping) {
       const seen = await this.#watch.look();
-      const view = seen && (this.#relatives?.complete(seen) ?? seen);
+      const view = seen && (this.#relatedWatch?.complete(seen) ?? seen);
       if (this.#stopping) return;
       this.#tellMaster(view);
       if (view !== undefined) this.#tellOtherCluster(view);
@@ -205,7 +205,7 @@ class ClusterRun {
     if (this.#view !== undefined || this.#hasToldOtherCluster) return;
     const replaced = aboutSuccessor(view);
     // A look may still show that the named cluster is a successor.
-    const isRefused = view.otherCluster?.isNamed && !view.otherCluster.relation && this.#relatives?.hasLooked;
+    const isRefused = view.otherCluster?.isNamed && !view.otherCluster.relation && this.#relatedWatch?.hasLooked;
     const [named] = isRefused ? aboutOtherCluster(view) : [];
     const warning = replaced ?? named;
     if (warning === undefined) return;

@@ -1,8 +1,8 @@
 // An instance meets other clusters only if they have its key. A cluster that was restored on a new machine has another key, so the
-// commands look for such relatives as a client would.
+// commands look for related clusters as a client would.
 
 import { ClusterSchema, HealthSchema, type Identity, IdentitySchema } from '../../api/cluster-schemas.ts';
-import { quorumOf } from '../../api/warnings/member-advice.ts';
+import { hasMajority } from '../../api/warnings/member-advice.ts';
 import type { KnownCluster, OtherCluster } from '../../api/warnings/warning-types.ts';
 import { isEarlier, isSuccessor } from '../../cluster/engine/cluster-uuid.ts';
 import { isLoopback } from '../../net/address.ts';
@@ -27,10 +27,6 @@ export async function areNamesakes(a: TrackerAddress, b: TrackerAddress): Promis
   return first.cluster === second.cluster && first.clusterId !== second.clusterId;
 }
 
-function hasMajority(cluster: KnownCluster): boolean {
-  return cluster.members.filter(({ voter, alive }) => voter && alive).length >= quorumOf(cluster);
-}
-
 /**
  * Returns a cluster with the same name that has replaced this one, or else one that this one has replaced; undefined if the instance has
  * noticed that itself. A cluster replaces the one from which it was restored. While it serves clients, it also replaces an earlier one
@@ -38,7 +34,7 @@ function hasMajority(cluster: KnownCluster): boolean {
  * @param instance the one on this machine that has described the cluster
  * @param found a master that has answered a search
  */
-export async function findRelative(
+export async function findRelatedCluster(
   cluster: KnownCluster,
   instance: TrackerAddress,
   found?: TrackerAddress,
@@ -54,7 +50,7 @@ export async function findRelative(
   ];
   const ownId = candidates.length > 0 ? (await identityOf(instance))?.clusterId : undefined;
   if (!ownId) return undefined;
-  const examine = async (candidate: TrackerAddress): Promise<Relative[]> => {
+  const examine = async (candidate: TrackerAddress): Promise<RelatedCluster[]> => {
     const identity = await identityOf(candidate);
     if (identity?.cluster !== cluster.cluster || identity.clusterId === null) return [];
     const { clusterId } = identity;
@@ -63,8 +59,8 @@ export async function findRelative(
     const hasReplaced = isSuccessor(clusterId, ownId) || (isLater && (await serves(candidate)));
     return hasReplaced ? [{ candidate, clusterId, relation: 'successor' }] : [];
   };
-  const relatives = (await Promise.all(candidates.map(examine))).flat();
-  const [newest] = relatives.sort(
+  const related = (await Promise.all(candidates.map(examine))).flat();
+  const [newest] = related.sort(
     (a, b) => Number(isEarlier(a.clusterId, b.clusterId)) - Number(isEarlier(b.clusterId, a.clusterId)),
   );
   if (newest === undefined) return undefined;
@@ -74,7 +70,7 @@ export async function findRelative(
   return { address: candidate.host, memberPort, isNamed: false, clusterId, relation, isUnmet: other === null };
 }
 
-interface Relative {
+interface RelatedCluster {
   readonly candidate: TrackerAddress;
   readonly clusterId: string;
   readonly relation: 'successor' | 'predecessor';
@@ -84,7 +80,7 @@ interface Relative {
 export async function warnIfReplaced(instance: TrackerAddress, found: TrackerAddress): Promise<void> {
   // An instance may show its cluster only to the holders of a token.
   const cluster = await askApi(instance, '/api/v1/cluster', ClusterSchema).catch(() => undefined);
-  const other = cluster && ((await findRelative(cluster, instance, found)) ?? cluster.otherCluster);
+  const other = cluster && ((await findRelatedCluster(cluster, instance, found)) ?? cluster.otherCluster);
   if (other?.relation !== 'successor') return;
   printError(
     `warning: this command uses the old cluster on this machine, although a new one runs at ${other.address}; see \`swarmkeeper status\``,

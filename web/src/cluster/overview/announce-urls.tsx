@@ -20,11 +20,9 @@ export function AnnounceUrls() {
             </li>
           ))}
         </ul>
-        <p class="soft">
-          To make a torrent with all of them:
-          {needPasskey(announceUrls) && ` replace ${PASSKEY} with a user's passkey, and run`}
-        </p>
+        <p class="soft">To make a torrent with all of them:</p>
         <Command text={torrentCommand(announceUrls)} />
+        {needPasskey(announceUrls) && <p class="soft">Replace {PASSKEY} with a user's passkey.</p>}
       </div>
     </Card>
   );

@@ -5,7 +5,7 @@ import { COUNT, option, POSITIVE } from './runner/options.ts';
 
 await runBenchmark({
   description: `Sends announces to a cluster behind one address while its master is killed again and again, and measures the longest wait.
-keepalived moves the address, as docs/operating/one-address.md describes. Needs root.`,
+keepalived moves the address, as docs/operating/reverse-proxies.md describes. Needs root.`,
   options: {
     announces: option(COUNT, 1_000_000, 'how many announces to send'),
     rate: option(POSITIVE, 5_000, 'announces per second'),

@@ -25,7 +25,7 @@ export function startKeepalived(stem: string, settings: KeepalivedSettings): Asy
   };
 }
 
-/** The configuration in docs/operating/one-address.md, with the addresses of the test. */
+/** The configuration in docs/operating/reverse-proxies.md, with the addresses of the test. */
 function configuration({ own, shared, priority }: KeepalivedSettings): string {
   return `
 global_defs {

@@ -19,7 +19,7 @@ const PORT = 6969;
 /** The only address that the clients know. */
 const SHARED = '10.69.0.100';
 
-/** A cluster behind one address, which keepalived moves between the machines as docs/operating/one-address.md describes. */
+/** A cluster behind one address that keepalived moves, as docs/operating/reverse-proxies.md describes. */
 export class OneAddress implements AsyncDisposable {
   readonly load: ClusterLoad;
   readonly #lan: Lan;

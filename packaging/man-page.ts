@@ -13,7 +13,7 @@ ${name} \\- fault-tolerant BitTorrent tracker, and file transfer to many machine
 .I command
 .RI [ options ]
 .SH DESCRIPTION
-${text(`${program.description()}.`)}
+${text(program.description())}
 .SH COMMANDS
 ${program.commands.map(commandSection).join('')}.SH EXIT STATUS
 0 success, 1 failure, 2 wrong usage.

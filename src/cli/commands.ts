@@ -14,14 +14,68 @@ export interface CommandNote {
   load(program: () => Promise<CommandUnknownOpts>): Promise<CommandUnknownOpts>;
 }
 
+const TRACKER = 'Run a tracker';
 const COPY = 'Copy files';
-const FIND = 'Find and receive';
 const YOUR_PEER = 'Your peer, which keeps sharing and receives what others send';
-const TRACKER = 'Run a tracker, for several networks or for BitTorrent clients';
 const OTHER = 'Other';
 
 /** The commands, in the order in which the help lists them. Import commands only in `load`: every start pays for a static import. */
 export const COMMANDS = {
+  up: {
+    heading: TRACKER,
+    summary: 'Start or join a cluster, or try one on this machine',
+    load: async () => (await import('./instance/up-command.ts')).upCommand(),
+  },
+  tracker: {
+    heading: TRACKER,
+    summary: 'Run one instance with your own settings, as a service does',
+    load: async () => (await import('./instance/tracker-command.ts')).trackerCommand(),
+  },
+  status: {
+    heading: TRACKER,
+    summary: 'Show the cluster, what is wrong with it, and your peer',
+    load: async () => (await import('./admin/status-command.ts')).statusCommand(),
+  },
+  events: {
+    heading: TRACKER,
+    summary: 'Show what happened to the cluster',
+    load: async () => (await import('./admin/events-command.ts')).eventsCommand(),
+  },
+  members: {
+    heading: TRACKER,
+    summary: 'List the instances of the cluster, or remove one',
+    load: async () => (await import('./admin/members-command.ts')).membersCommand(),
+  },
+  'step-down': {
+    heading: TRACKER,
+    summary: 'Make the master hand over to another instance',
+    load: async () => (await import('./admin/step-down-command.ts')).stepDownCommand(),
+  },
+  backup: {
+    heading: TRACKER,
+    summary: 'Save all data of the cluster in one file',
+    load: async () => (await import('./admin/backup-command.ts')).backupCommand(),
+  },
+  restore: {
+    heading: TRACKER,
+    summary: 'Make a new cluster from a backup',
+    load: async () => (await import('./admin/restore-command.ts')).restoreCommand(),
+  },
+  admission: {
+    heading: TRACKER,
+    summary: 'Choose which contents the tracker serves',
+    load: async () => (await import('./admin/admission-command.ts')).admissionCommand(),
+  },
+  site: {
+    heading: TRACKER,
+    summary: 'Show or change the rules of a private tracker',
+    load: async () => (await import('./admin/private/site-command.ts')).siteCommand(),
+  },
+  users: {
+    heading: TRACKER,
+    summary: 'Manage the users of a private tracker',
+    load: async () => (await import('./admin/private/users-command.ts')).usersCommand(),
+  },
   share: {
     heading: COPY,
     summary: 'Offer files and folders to everybody in the network',
@@ -38,17 +92,17 @@ export const COMMANDS = {
     load: async () => (await import('./peer/send/send-command.ts')).sendCommand(),
   },
   contents: {
-    heading: FIND,
+    heading: COPY,
     summary: 'List what is shared, and by whom',
     load: async () => (await import('./peer/contents-command.ts')).contentsCommand(),
   },
   machines: {
-    heading: FIND,
+    heading: COPY,
     summary: 'List the machines that you can send to',
     load: async () => (await import('./peer/send/machines-command.ts')).machinesCommand(),
   },
   accept: {
-    heading: FIND,
+    heading: COPY,
     summary: 'List, accept or decline what others send to you',
     load: async () => (await import('./peer/send/accept-command.ts')).acceptCommand(),
   },
@@ -61,11 +115,6 @@ export const COMMANDS = {
     heading: YOUR_PEER,
     summary: 'Stop your peer',
     load: async () => (await import('./peer/running/stop-command.ts')).stopCommand(),
-  },
-  status: {
-    heading: YOUR_PEER,
-    summary: 'Describe your peer, and the tracker if there is one',
-    load: async () => (await import('./admin/status-command.ts')).statusCommand(),
   },
   list: {
     heading: YOUR_PEER,
@@ -97,65 +146,15 @@ export const COMMANDS = {
     summary: 'Save a shared key, to accept files automatically',
     load: async () => (await import('./peer/send/key-command.ts')).keyCommand(),
   },
-  keygen: {
-    heading: YOUR_PEER,
-    summary: 'Make a key for your machines, or for a tracker',
-    load: async () => (await import('./admin/keygen-command.ts')).keygenCommand(),
-  },
   password: {
     heading: YOUR_PEER,
     summary: 'Set the password for using the pages from other machines',
     load: async () => (await import('./peer/serve/password-command.ts')).passwordCommand(),
   },
-  up: {
-    heading: TRACKER,
-    summary: 'Run a cluster of tracker instances on this machine',
-    load: async () => (await import('./instance/up-command.ts')).upCommand(),
-  },
-  tracker: {
-    heading: TRACKER,
-    summary: 'Run one instance',
-    load: async () => (await import('./instance/tracker-command.ts')).trackerCommand(),
-  },
-  events: {
-    heading: TRACKER,
-    summary: 'Show what happened to the cluster',
-    load: async () => (await import('./admin/events-command.ts')).eventsCommand(),
-  },
-  members: {
-    heading: TRACKER,
-    summary: 'List the members of the cluster, or remove one',
-    load: async () => (await import('./admin/members-command.ts')).membersCommand(),
-  },
-  'step-down': {
-    heading: TRACKER,
-    summary: 'Make the master hand over to another instance',
-    load: async () => (await import('./admin/step-down-command.ts')).stepDownCommand(),
-  },
-  admission: {
-    heading: TRACKER,
-    summary: 'Choose which contents the tracker serves',
-    load: async () => (await import('./admin/admission-command.ts')).admissionCommand(),
-  },
-  site: {
-    heading: TRACKER,
-    summary: 'Show or change the rules of a private tracker',
-    load: async () => (await import('./admin/private/site-command.ts')).siteCommand(),
-  },
-  users: {
-    heading: TRACKER,
-    summary: 'Manage the users of a private tracker',
-    load: async () => (await import('./admin/private/users-command.ts')).usersCommand(),
-  },
-  backup: {
-    heading: TRACKER,
-    summary: 'Save all data of the cluster in one file',
-    load: async () => (await import('./admin/backup-command.ts')).backupCommand(),
-  },
-  restore: {
-    heading: TRACKER,
-    summary: 'Make a new cluster from a backup',
-    load: async () => (await import('./admin/restore-command.ts')).restoreCommand(),
+  keygen: {
+    heading: OTHER,
+    summary: 'Make a key for a cluster, or for the peers of your machines',
+    load: async () => (await import('./admin/keygen-command.ts')).keygenCommand(),
   },
   completion: {
     heading: OTHER,

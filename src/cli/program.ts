@@ -4,7 +4,7 @@ import { COMMAND_NAMES, type CommandName, isCommandName } from './command-names.
 import { COMMANDS } from './commands.ts';
 import { helpAllOption, printFullHelp, withHelp } from './help/command-help.ts';
 import { withSuggestions } from './help/suggestions.ts';
-import { topHelp } from './help/top-help.ts';
+import { ABOUT, topHelp } from './help/top-help.ts';
 import { withConfigOption } from './options/configuration.ts';
 import { withHomePaths } from './options/home-paths.ts';
 import { printError, printLine, printLines } from './terminal/output.ts';
@@ -19,9 +19,7 @@ export function calledCommand(args: readonly string[]): CommandName | undefined 
 /** Creates the program, and loads the given commands. Its help and its suggestions also know the others. */
 export async function createProgram(names: readonly CommandName[] = COMMAND_NAMES): Promise<CommandUnknownOpts> {
   const main = new Command('swarmkeeper')
-    .description(
-      'Share and download files on your network, and run a BitTorrent tracker that survives the loss of any machine',
-    )
+    .description(ABOUT.join(' '))
     .version(programVersion(), '-V, --version', 'Show the version')
     // An option of the program counts after any command. Unlike a command's own options, no variable or file can set it.
     .addOption(helpAllOption())

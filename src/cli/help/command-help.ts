@@ -61,9 +61,14 @@ function visibleOptions(command: CommandUnknownOpts): Option[] {
   return options.sort((a, b) => SHARED_FLAGS.indexOf(a.long!) - SHARED_FLAGS.indexOf(b.long!));
 }
 
-function shortHelp(command: CommandUnknownOpts, { about, examples, options }: ShortPage): string {
+function shortHelp(command: CommandUnknownOpts, { about, examples, options, moreOptions }: ShortPage): string {
   const declared = visibleOptions(command);
-  const shown = Object.entries({ ...options, '--help-all': 'Show every option, and the details' });
+  const flagsOf = (flag: string) => declared.find(({ long }) => long === flag)!.flags;
+  const common = { ...options, '--help-all': 'Show every option, and the details' };
+  const groups = Object.entries({ 'Common options': common, ...moreOptions });
+  // All groups share their columns.
+  const rows = groups.flatMap(([, texts]) => Object.entries(texts));
+  const lines = alignedLines(rows.map(([flag, text]) => [flagsOf(flag), text]));
   return [
     `Usage: swarmkeeper ${command.name()} ${command.usage()}`,
     '',
@@ -71,8 +76,6 @@ function shortHelp(command: CommandUnknownOpts, { about, examples, options }: Sh
     '',
     'Examples:',
     ...alignedLines(examples.map(([args, comment]) => [`swarmkeeper ${args}`, `# ${comment}`])),
-    '',
-    'Common options:',
-    ...alignedLines(shown.map(([flag, text]) => [declared.find(({ long }) => long === flag)!.flags, text])),
+    ...groups.flatMap(([heading, texts]) => ['', `${heading}:`, ...lines.splice(0, Object.keys(texts).length)]),
   ].join('\n');
 }

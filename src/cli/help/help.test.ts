@@ -41,10 +41,12 @@ async function helpOf(t: TestContext, line: string): Promise<string> {
 
 const tooWide = (text: string) => text.split('\n').filter((line) => line.length > 80);
 
-test('the top help begins with share, get and send, and lists every command once', async (t) => {
+test('the top help says what Swarmkeeper is, begins with the tracker, and lists every command once', async (t) => {
   const help = await helpOf(t, '--help');
   const listed = help.match(/(?<=^ {2})(?!swarmkeeper)[a-z-]+/gm);
-  assert.deepEqual(listed.slice(0, 3), ['share', 'get', 'send']);
+  assert.match(help, /^Swarmkeeper is a BitTorrent tracker [^.]*\.\n\nUsage:/);
+  assert.deepEqual(listed.slice(0, 3), ['up', 'tracker', 'status']);
+  for (const name of ['up', 'share']) assert.match(help, new RegExp(`^ {2}swarmkeeper ${name} `, 'm'));
   assert.deepEqual(listed, Object.keys(COMMANDS));
   assert.deepEqual(listed, COMMAND_NAMES);
   assert.deepEqual(tooWide(help), []);
@@ -52,12 +54,13 @@ test('the top help begins with share, get and send, and lists every command once
   assert.deepEqual(await answerTo(t, ''), { stdout: '', stderr: help, hasFailed: true });
 });
 
-test("the help of a peer's command fits into 80 columns, and a short page into 30 lines", async (t) => {
-  for (const name of COMMAND_NAMES.filter((each) => COMMANDS[each].heading !== COMMANDS.tracker.heading)) {
+test("short pages and the help of a peer's commands fit into a terminal", async (t) => {
+  const ofPeer = COMMAND_NAMES.filter((name) => COMMANDS[name].heading !== COMMANDS.tracker.heading);
+  const short = ['up', 'tracker', 'share', 'get', 'send', 'peer', ...Object.keys(SHORT_PAGES)];
+  for (const name of new Set([...short, ...ofPeer])) {
     const help = await helpOf(t, `${name} --help`);
-    if (['share', 'get', 'send', 'peer'].includes(name) || name in SHORT_PAGES) {
-      assert.ok(help.trimEnd().split('\n').length <= 30, help);
-    }
+    const maxLines = name === 'tracker' ? 50 : 30;
+    if (short.includes(name)) assert.ok(help.trimEnd().split('\n').length <= maxLines, help);
     assert.deepEqual(tooWide(help), []);
     assert.doesNotMatch(help, /^Network options:/m);
     assert.match(help, /^ {2}--help-all /m);

@@ -1,16 +1,20 @@
 import type { CommandName } from '../command-names.ts';
 
 /**
- * What `--help` shows for a command with many options. It fits into 30 lines of 80 columns, and its lines are not
- * wrapped.
+ * What `--help` shows for a command with many options. Its lines have at most 80 columns, and are not wrapped. It has
+ * at most 30 lines, or 50 with `moreOptions`.
  */
 export interface ShortPage {
   readonly about: readonly string[];
   /** The most common use comes first. */
   readonly examples: readonly (readonly [args: string, comment: string])[];
   /** The options that most people need, by their long flags. */
-  readonly options: Readonly<Record<string, string>>;
+  readonly options: OptionTexts;
+  /** Further groups of options, by their headings. */
+  readonly moreOptions?: Readonly<Record<string, OptionTexts>>;
 }
+
+type OptionTexts = Readonly<Record<string, string>>;
 
 const DELIVER_AGAIN = {
   '--update': 'Give the machines exactly this version; rename edits',
@@ -165,14 +169,60 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--peer': 'Also run a peer, to share and download in the browser',
     },
   },
+  tracker: {
+    about: [
+      'Run one instance of the tracker until Ctrl-C. For a cluster, run one on each of',
+      'three machines, all with the same --cluster and key. `swarmkeeper up --lan`',
+      'makes these choices for you.',
+    ],
+    examples: [
+      ['tracker', 'this machine only'],
+      ['tracker --host IP --key-file FILE --expect 3', 'one of three'],
+      ['tracker --config films.toml', 'options in a file'],
+    ],
+    options: {
+      '--host': 'Address to listen on (default: loopback)',
+      '--port': 'UDP and HTTP port for clients (default: 6969)',
+      '--data': 'Data folder (default: in ~/.local/share)',
+      '--config': 'TOML file with options in a table [tracker]',
+      '--check': 'Only check the options and the files they name',
+      '--json': 'Print one JSON object per line',
+    },
+    moreOptions: {
+      'Form a cluster': {
+        '--key-file': 'Key from `keygen`, for a --host in the network',
+        '--expect': 'Start a new cluster when this many instances run',
+        '--cluster': 'Name of the cluster (default: swarmkeeper)',
+        '--name': "Name of this instance (default: the machine's)",
+        '--member': 'Another instance, if multicast does not reach it',
+        '--transport': 'lan (default), or jms to talk through --broker',
+        '--broker': 'AMQP 1.0 broker, such as amqps://example.org',
+        '--commit': 'Wait for a `majority` (default) or `all` voters',
+      },
+      'Serve clients': {
+        '--interval': 'How often clients announce (default: 1800)',
+        '--listen': 'Also serve clients here, such as 0.0.0.0:80',
+        '--tls-cert': 'Also serve HTTPS, with this certificate (PEM)',
+        '--tls-key': 'Private key of that certificate (PEM)',
+        '--trusted-proxy': 'Your reverse proxy, which names the clients',
+        '--opentracker-config': "Take settings from opentracker's configuration",
+      },
+      'Restrict access': {
+        '--private': 'Serve only users with a passkey; see `users`',
+        '--allow-list': 'Serve only the info hashes in this file',
+        '--viewer': 'Show the pages and the API only to this network',
+        '--admin-token-file': 'Require this token for every change',
+      },
+    },
+  },
   status: {
     about: [
-      'Describe your peer: its process, pages, machine name, labels and key. If there',
-      'is a tracker, also show its instances and what is wrong with them.',
+      'Show the instances of the tracker, and what is wrong with them. Also describe',
+      'your peer: its process, pages, machine name, labels and key.',
       'Without --peer-only, the exit code is 0 if a tracker answers.',
     ],
     examples: [
-      ['status', 'your peer, and any tracker nearby'],
+      ['status', 'any tracker nearby, and your peer'],
       ['status --tracker 192.0.2.1', 'only this tracker'],
     ],
     options: {

@@ -170,4 +170,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The instances have run different releases for a day
-          description: Finish the upgrade. Until then the cluster works like its oldest member.
+          description: Finish the upgrade. Until then the cluster works like its oldest instance.

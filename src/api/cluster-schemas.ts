@@ -43,7 +43,7 @@ export const MemberSchema = z
     }),
     role: RoleSchema.meta({
       description:
-        'The master answers clients, slaves can replace it, a candidate is running for master, a learner is still copying the data or is a spare',
+        'The master answers clients, slaves can replace it, a candidate is running for master, a learner is still copying the data or waits to replace a voter',
     }),
     voter: z
       .boolean()
@@ -208,7 +208,7 @@ export const SettingsSchema = z
     expect: z.int().positive().meta({ description: 'Number of instances that form a new cluster together' }),
     intervalSeconds: z.number().positive().meta({ description: 'How often peers are asked to announce' }),
     replaceAfterSeconds: z.number().positive().meta({
-      description: 'Time after which a spare instance replaces a dead voter',
+      description: 'Time after which a learner replaces a dead voter',
     }),
     electionTimeoutMs: z.int().positive().meta({
       description: 'How long this instance waits for a silent master before it helps to elect another one',

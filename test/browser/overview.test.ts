@@ -23,7 +23,7 @@ describe('the overview', { skip: browserMissing }, () => {
 
   /** The table row of a member. */
   const row = (page: Page, name: string) =>
-    page.getByRole('table', { name: 'Members of the cluster' }).getByRole('row', { name });
+    page.getByRole('table', { name: 'Instances of the cluster' }).getByRole('row', { name });
   const happened = (page: Page) => page.getByRole('region', { name: 'Cluster events' });
   const picture = (page: Page) => page.getByRole('region', { name: 'Cluster', exact: true });
   /** A member in the picture. */

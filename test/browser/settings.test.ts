@@ -18,7 +18,7 @@ describe('the settings', { skip: browserMissing }, () => {
 
   const admission = async (url: string, list: 'allow' | 'deny') =>
     (await (await fetch(`${url}/api/v1/admission?list=${list}`)).json()) as { mode: string; sha1s: string[] };
-  const members = (page: Page) => page.getByRole('table', { name: /^Members/ });
+  const members = (page: Page) => page.getByRole('table', { name: /^Instances/ });
   const allowAllExceptDenied = async (page: Page, url: string) => {
     await page.getByText('All except the deny-list', { exact: true }).click();
     await waitFor('the mode', async () => (await admission(url, 'deny')).mode === 'deny');

@@ -12,7 +12,7 @@ import { removeMember } from './remove-member.ts';
 const HELP = `
 Stop an instance before you remove it. Its data folder stays as it is.
 A voter is removed only if three voters remain, and a majority of them is alive.
-With etcd, any stopped member can be removed.
+With etcd, any stopped instance can be removed.
 
 Example:
   swarmkeeper members
@@ -20,9 +20,9 @@ Example:
 
 export function membersCommand() {
   return adminCommand('members')
-    .description('List the members of the cluster, or remove one that will not return')
+    .description('List the instances of the cluster, or remove one that will not return')
     .addArgument(new Argument('[action]', 'What to do').choices(['list', 'remove'] as const).default('list' as const))
-    .argument('[name]', 'For remove: the name or the ID of the member')
+    .argument('[name]', 'For remove: the name or the ID of the instance')
     .option('--json', 'Print one JSON object per line')
     .addHelpText('after', HELP)
     .action(async (action, name, { json, ...options }, command) => {

@@ -11,7 +11,7 @@ import { clusterChoice, instanceBeside, trackerClientCommand, trackerToAsk } fro
 
 const COLUMNS = `Columns:
   ROLE     the master answers clients; slaves hold the same data and can replace it;
-           a learner is still copying the data, or is a spare
+           a learner does not vote: it is still copying the data, or waits to replace a voter
   VOTES    whether the instance counts in elections of a master; a majority must be alive
   HEARD    when the instance last sent a sign of life
   APPLIED  number of the last change that the instance has applied

@@ -129,7 +129,7 @@ function startError(error: NodeJS.ErrnoException, options: SingleInstanceOptions
   if (error.code === 'EACCES' && error.path === undefined && port > 0 && port < 1_024) {
     return new CommandError(
       'EACCES',
-      `port ${port} needs the capability CAP_NET_BIND_SERVICE (see docs/operating/opentracker.md); or choose another with --port`,
+      `port ${port} needs the capability CAP_NET_BIND_SERVICE (see docs/operating/service.md); or choose another with --port`,
       { cause: error },
     );
   }

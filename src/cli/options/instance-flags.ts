@@ -114,7 +114,7 @@ export const INSTANCE_FLAGS = {
     isSameEverywhere: true,
   },
   '--replace-after <seconds>': {
-    help: 'Replace a dead instance with a spare one after this time (default: 60)',
+    help: 'Replace a dead instance with a learner after this time (default: 60)',
     parse: values.replaceAfterSeconds,
     isSameEverywhere: true,
   },
@@ -189,7 +189,7 @@ export const TRACKER_FLAGS = {
     default: DEFAULTS.member.expect,
   },
   '--member-port <n>': {
-    help: 'TCP port for the other instances; 0 picks a free one (default: 6968, or 0 on loopback)',
+    help: 'TCP and UDP port for the other instances; 0 picks a free one (default: 6968, or 0 on loopback)',
     parse: values.port,
   },
   '--private': {
@@ -211,7 +211,7 @@ export const TRACKER_FLAGS = {
     parse: values.memberAddresses,
   },
   '--join <host:port>': {
-    help: 'Like --member, but wait for this instance: without it, form no cluster with other new ones',
+    help: 'Like --member, but never create a cluster without that instance; wait for it',
     parse: values.memberAddresses,
   },
   '--advertise <host[:port]>': {

@@ -124,6 +124,6 @@ function isProblem({ moreAddresses }: ListenSettings, { key, code }: OpenFailure
 const REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'another program uses that port; stop it first',
   EADDRNOTAVAIL: 'this machine does not have that address',
-  EACCES: 'ports below 1024 need the capability CAP_NET_BIND_SERVICE; see docs/operating/opentracker.md',
+  EACCES: 'ports below 1024 need the capability CAP_NET_BIND_SERVICE; see docs/operating/service.md',
   [TOO_MANY]: 'these are too many addresses and ports; name the addresses to use',
 };

@@ -42,7 +42,7 @@ export function ClusterTimeLine() {
   if (events.length === 0) {
     return (
       <EmptyState icon="clock" title="No events yet">
-        Elections, new members and failures will appear here.
+        Elections, new instances and failures will appear here.
       </EmptyState>
     );
   }

@@ -59,7 +59,7 @@ export function MembersTable() {
     },
   ];
   return (
-    <DataTable caption="Members of the cluster" columns={columns} rows={byName(members)} rowKey={({ id }) => id} />
+    <DataTable caption="Instances of the cluster" columns={columns} rows={byName(members)} rowKey={({ id }) => id} />
   );
 }
 

@@ -37,7 +37,7 @@ export function OverviewPage() {
       <HealthBanners />
       <OverloadBanners />
       <Numbers />
-      <Card title="Members" note={<QuorumNote />} flush>
+      <Card title="Instances" note={<QuorumNote />} flush>
         <MembersTable />
       </Card>
       <AnnounceUrls />

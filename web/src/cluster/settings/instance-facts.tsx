@@ -25,7 +25,7 @@ export function InstanceFacts({ settings }: { settings: Settings }) {
           ))}
           <span class="soft">UDP and HTTP, for any BitTorrent client</span>
         </Fact>
-        <Fact label="Port for other members">{memberPort === 0 ? 'none' : `${memberPort} (TCP)`}</Fact>
+        <Fact label="Port for other instances">{memberPort === 0 ? 'none' : `${memberPort} (TCP)`}</Fact>
         <Fact label="Started">
           <RelativeTime at={localTime(startedAt)} /> <span class="faint">as process {pid}</span>
         </Fact>
@@ -47,8 +47,8 @@ export function ClusterFacts({ settings }: { settings: Settings }) {
           <bdi dir="auto">{cluster}</bdi>
         </Fact>
         <Fact label="Multicast group for peers">{group === null ? 'off' : <code>{group}</code>}</Fact>
-        <Fact label="Multicast group for members">{memberGroup === null ? '–' : <code>{memberGroup}</code>}</Fact>
-        <Fact label="Cluster key">{key ? 'required' : 'none: all members run on this machine'}</Fact>
+        <Fact label="Multicast group for instances">{memberGroup === null ? '–' : <code>{memberGroup}</code>}</Fact>
+        <Fact label="Cluster key">{key ? 'required' : 'none: all instances run on this machine'}</Fact>
         <Fact label="Log">
           {ENGINES[engine]}, over {TRANSPORTS[transport]}
         </Fact>

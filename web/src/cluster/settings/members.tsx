@@ -54,7 +54,7 @@ export function MembersCard({ settings, mayWrite }: { settings: Settings; mayWri
   ];
   return (
     <Card
-      title="Members"
+      title="Instances"
       flush
       actions={
         <>
@@ -74,7 +74,7 @@ export function MembersCard({ settings, mayWrite }: { settings: Settings; mayWri
         </>
       }
     >
-      <DataTable caption="Members and actions" columns={columns} rows={byName(members)} rowKey={({ id }) => id} />
+      <DataTable caption="Instances and actions" columns={columns} rows={byName(members)} rowKey={({ id }) => id} />
       <Dialog
         open={adding}
         title="Add an instance"

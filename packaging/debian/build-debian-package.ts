@@ -47,7 +47,7 @@ export async function buildDebianPackage(platform: Platform, output: string, scr
   addFile(join(ROOT, 'LICENSE'), 'usr/share/doc/swarmkeeper/copyright');
   add('usr/share/doc/swarmkeeper/changelog.gz', gzipSync(readFileSync(join(ROOT, 'CHANGELOG.md'))));
   const documents = [
-    'OPERATING.md',
+    'README.md',
     'SECURITY.md',
     'USING.md',
     ...['using', 'reference', 'operating', 'monitoring', 'postgresql'].flatMap((folder) =>

@@ -9,6 +9,7 @@ import { createProgram } from '../../src/cli/program.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const FOLDERS = '{bench,demo,docs,fuzz,packaging,sim,src,test,web}';
+const MAX_README_WORDS = 750;
 const MAX_GUIDE_WORDS = 5000;
 const MAY_NAME_OLD_RELEASES = new Set([
   'docs/reference/older-releases.md',
@@ -50,16 +51,26 @@ test('every relative link leads to a file, and to a heading if it names one', ()
   assert.deepEqual(broken, []);
 });
 
-test('the entry pages for users and operators link to each of their pages', () => {
+test("the index and the first page of the peer's guide link to every page", () => {
   const unlinked = (entry: string, pattern: string) =>
-    filesOf(pattern).filter((page) => !linksOf(entry).some((link) => `docs/${link}` === page));
-  assert.deepEqual(unlinked('docs/USING.md', 'docs/{using,reference}/*.md'), []);
-  assert.deepEqual(unlinked('docs/OPERATING.md', 'docs/operating/*.md'), []);
+    filesOf(pattern).filter((page) => page !== entry && !linksOf(entry).some((link) => `docs/${link}` === page));
+  assert.deepEqual(unlinked('docs/README.md', 'docs/{.,operating,reference}/*.md'), []);
+  assert.deepEqual(unlinked('docs/USING.md', 'docs/using/*.md'), []);
 });
 
-test('the guide for users stays short', () => {
-  const words = filesOf('docs/USING.md', 'docs/using/*.md').flatMap((page) => matches(read(page), /\S+/g)).length;
-  assert.ok(words <= MAX_GUIDE_WORDS, `it has ${words} words; move rare cases to docs/reference/`);
+test("the README and the peer's guide stay short", () => {
+  const wordsOf = (...patterns: string[]) => filesOf(...patterns).flatMap((page) => matches(read(page), /\S+/g)).length;
+  const readme = wordsOf('README.md');
+  assert.ok(readme <= MAX_README_WORDS, `the README has ${readme} words; move details to the manual`);
+  const guide = wordsOf('docs/USING.md', 'docs/using/*.md');
+  assert.ok(guide <= MAX_GUIDE_WORDS, `the guide has ${guide} words; move rare cases to docs/reference/`);
+});
+
+test('the pages that state the requirements name the Node release of `engines`', () => {
+  const [oldest] = matches(JSON.parse(read('package.json')).engines.node, /\d+/g);
+  for (const page of ['README.md', 'docs/reference/platforms.md', 'docs/LIBRARY.md']) {
+    assert.ok(read(page).includes(`Node ${oldest} or later`), page);
+  }
 });
 
 test('only the pages about upgrades name an old release', () => {

@@ -9,7 +9,7 @@ import { type ControlPlane, missingKubernetes, NODES, startControlPlane } from '
 
 const skip = enterPrivateNetwork() || missingKubernetes();
 
-const PAGE = 'operating/service.md';
+const PAGE = 'operating/containers.md';
 const INSTALL = docExample(PAGE, 'create secret');
 const APPLY = /^kubectl apply.*/m.exec(INSTALL)![0];
 const PODS = ['films-2', 'films-1', 'films-0'];

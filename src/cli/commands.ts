@@ -28,7 +28,7 @@ export const COMMANDS = {
   },
   tracker: {
     heading: TRACKER,
-    summary: 'Run one instance with your own settings, as a service does',
+    summary: 'Run one instance with every setting; `up` is easier',
     load: async () => (await import('./instance/tracker-command.ts')).trackerCommand(),
   },
   status: {

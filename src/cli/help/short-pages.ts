@@ -173,7 +173,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     about: [
       'Run one instance of the tracker until Ctrl-C. For a cluster, run one on each of',
       'three machines, all with the same --cluster and key. `swarmkeeper up --lan`',
-      'makes these choices for you.',
+      'makes these choices for you. Never use both `up` and `tracker` on one machine.',
     ],
     examples: [
       ['tracker', 'this machine only'],
@@ -184,13 +184,13 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--host': 'Address to listen on (default: loopback)',
       '--port': 'UDP and HTTP port for clients (default: 6969)',
       '--data': 'Data folder (default: in ~/.local/share)',
-      '--config': 'TOML file with options in a table [tracker]',
+      '--config': 'TOML: [tracker], then lines like port = 7000',
       '--check': 'Only check the options and the files they name',
       '--json': 'Print one JSON object per line',
     },
     moreOptions: {
       'Form a cluster': {
-        '--key-file': 'Key from `keygen`, for a --host in the network',
+        '--key-file': 'Key from `keygen`; optional on loopback',
         '--expect': 'Start a new cluster when this many instances run',
         '--cluster': 'Name of the cluster (default: swarmkeeper)',
         '--name': "Name of this instance (default: the machine's)",

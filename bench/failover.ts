@@ -1,7 +1,9 @@
 import { join } from 'node:path';
+import { enterClientNetwork } from './clients/network.ts';
 import { SETUP_OPTIONS } from './engines.ts';
 import { etcd, etcdTuned } from './failover/etcd.ts';
 import { FAULTS, type Fault } from './failover/faults.ts';
+import { loaded } from './failover/loaded.ts';
 import { reportTrials, type TrialOf } from './failover/report.ts';
 import { commitAll, release, sites, swarmkeeper, unicast } from './failover/swarmkeeper.ts';
 import type { RunningSystem, System } from './failover/system.ts';
@@ -10,8 +12,17 @@ import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
 import { scratchFolder } from './runner/folders.ts';
 import { COUNT, listOf, namesOf, oneOf, option, POSITIVE_COUNT, selection, type Values } from './runner/options.ts';
 
-const SYSTEMS = { swarmkeeper, release, 'commit-all': commitAll, unicast, sites, etcd, 'etcd-tuned': etcdTuned };
-const OWN_SYSTEMS: readonly System[] = [swarmkeeper, release, commitAll, unicast, sites];
+const SYSTEMS = {
+  swarmkeeper,
+  loaded,
+  release,
+  'commit-all': commitAll,
+  unicast,
+  sites,
+  etcd,
+  'etcd-tuned': etcdTuned,
+};
+const OWN_SYSTEMS: readonly System[] = [swarmkeeper, loaded, release, commitAll, unicast, sites];
 
 /** Rivals get half as many faults, because each one takes them much longer. */
 const RIVAL_SHARE = 0.5;
@@ -29,10 +40,12 @@ const OPTIONS = {
 
 await runBenchmark({
   description: `Makes the master of a cluster fail again and again, and measures how long clients get no answer.
-The system release is the last release. The system unicast has no multicast. The system sites is at three sites, 20 ms apart, and needs root.`,
+The system release is the last release. The system unicast has no multicast. The system sites is at three sites, 20 ms apart.
+The system loaded also answers 30,000 requests per second of 400,000 peers. These two need root.`,
   options: OPTIONS,
   examples: ['--systems swarmkeeper --faults kill --kills 10 --rounds 1'],
   async run(options, report) {
+    if (options.systems.includes('loaded')) enterClientNetwork();
     const directory = scratchFolder(options.data);
     report.disk(directory);
     const trials: TrialOf[] = [];

@@ -75,7 +75,8 @@ export const sites: System = {
   },
 };
 
-async function runWithSetup(
+/** Starts the instances with this program and these further options. */
+export async function runWithSetup(
   directory: string,
   setup: Setup,
   launcher: string,

@@ -20,6 +20,8 @@ export interface System {
 
 export interface RunningSystem {
   readonly members: readonly Member[];
+  /** Runs before each fault. */
+  prepare?(): Promise<void>;
   /** Resolves with the master once all members agree on it and have applied everything that it has committed. */
   settled(): Promise<Member>;
   /** Makes another member the master instead of `master`. Resolves when that is done. */

@@ -30,6 +30,7 @@ export interface Gap {
 
 /** @throws NoAnswerError, NotSettledError if the system does not recover in time */
 export async function strike(system: RunningSystem, fault: Fault): Promise<Trial> {
+  await system.prepare?.();
   const master = await system.settled();
   const slaves = system.members.filter((member) => member !== master);
   const survivor = slaves[Math.floor(Math.random() * slaves.length)]!;

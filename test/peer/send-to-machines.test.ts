@@ -192,12 +192,15 @@ test('a missing key and a mistyped label end `send` with their cause', async (t)
 test('a mistyped label ends a long hashing, with the message that would have followed it', async (t) => {
   const stage = await Stage.open(t, cluster);
   await startPeer(stage, 'one', '--label', 'library');
-  for (const name of ['notes.txt', 'disk.img']) await stage.write(name, 1_000);
+  for (const name of ['notes.txt', 'small.img', 'disk.img']) await stage.write(name, 1_000);
+  await truncate(stage.path('small.img'), 30_000 * MIB);
   await truncate(stage.path('disk.img'), 500_000 * MIB);
   const late = await stage.run('send', stage.path('notes.txt'), '--to', 'libary').ended();
   const commands = [
     stage.run('send', stage.path('disk.img'), '--to', 'libary'),
     stage.run('share', stage.path('disk.img'), stage.path('notes.txt'), '--to', 'libary', '--wait'),
+    // These two are hashed in time, but begin their waits at different moments.
+    stage.run('share', stage.path('small.img'), stage.path('notes.txt'), '--to', 'libary', '--wait'),
   ];
   for (const command of commands) {
     const { code, stderr } = await command.ended();

@@ -251,6 +251,13 @@ export class SendToMachines {
     return !this.#hasTable && !this.#scope.isClosed;
   }
 
+  /** Each path begins its own wait, so a path that was hashed later shows a target's mistake later. */
+  get #areAllMistaken(): boolean {
+    const downloads = this.#downloads();
+    const mistaken = new Set(downloads.filter(({ mistake }) => mistake).map(({ id }) => id));
+    return downloads.every(({ id }) => mistaken.has(id));
+  }
+
   #tellRemarks(download: MachineDownload): void {
     for (const line of remarkLines(download)) this.#view.warn(line);
   }
@@ -299,7 +306,7 @@ export class SendToMachines {
   #tellIfMissed(machine: MachineStatus): void {
     const { state, reason, mistake } = machine;
     // The wait ends with this mistake, unless other machines keep it going.
-    if (mistake && this.#purpose === 'wait' && this.#downloads().every((each) => each.mistake)) return;
+    if (mistake && this.#purpose === 'wait' && this.#areAllMistaken) return;
     const isUnexplained = reason === null && this.#purpose !== 'follow';
     if (state !== 'silent' || isUnexplained || this.#missed.has(missOf(machine)) || this.#hasTable) return;
     this.#missed.add(missOf(machine));

@@ -41,7 +41,7 @@ const OPTIONS = {
 await runBenchmark({
   description: `Makes the master of a cluster fail again and again, and measures how long clients get no answer.
 The system release is the last release. The system unicast has no multicast. The system sites is at three sites, 20 ms apart.
-The system loaded also answers 30,000 requests per second of 400,000 peers. These two need root.`,
+The system loaded also answers 30,000 requests per second from 400,000 peers. Both sites and loaded need root.`,
   options: OPTIONS,
   examples: ['--systems swarmkeeper --faults kill --kills 10 --rounds 1'],
   async run(options, report) {

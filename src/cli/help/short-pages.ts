@@ -184,7 +184,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--host': 'Address to listen on (default: loopback)',
       '--port': 'UDP and HTTP port for clients (default: 6969)',
       '--data': 'Data folder (default: in ~/.local/share)',
-      '--config': 'TOML: [tracker], then lines like port = 7000',
+      '--config': 'TOML file with these options under [tracker]',
       '--check': 'Only check the options and the files they name',
       '--json': 'Print one JSON object per line',
     },

@@ -1,6 +1,7 @@
 // A folder that is sent again.
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { globSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, dirname } from 'node:path';
@@ -22,7 +23,7 @@ async function office(t: TestContext, key: MemberKey | null) {
   const send = (file: string, to: string, options?: SendOptions) => {
     rmSync(source, { recursive: true, force: true });
     mkdirSync(source);
-    writeFileSync(`${source}/${file}`, Buffer.alloc(300_000, file + source));
+    writeFileSync(`${source}/${file}`, randomBytes(300_000));
     return scanner.control.send(source, [to], options);
   };
   const inAnnas = (...names: string[]) => room.path('anna', folderOfSender(hostname()), ...names);

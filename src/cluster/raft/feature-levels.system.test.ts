@@ -59,6 +59,12 @@ describe('the feature level of a cluster', () => {
     assert.equal(newer.client.status.members.length, 1);
     await newer.close();
     await until(() => problems()?.length === 0, 'the cluster is gone');
+    // A restarted instance must name its cluster's level from its first word on.
+    const restarted = await cluster.form();
+    await until(() => problems()?.join() === 'old-program', 'it notices that again');
+    assert.equal(old.client.status.clusterId, undefined);
+    await restarted.close();
+    await until(() => problems()?.length === 0, 'the cluster is gone again');
     await cluster.start('other', { featureLevel: 2 });
     await until(() => old.client.status.members.length === 2, 'it joins a cluster that it supports');
   });

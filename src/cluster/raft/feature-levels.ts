@@ -36,7 +36,7 @@ export class FeatureLevels {
     this.#tell(peer);
   }
 
-  /** Tells the others a new level of the cluster, and repeats it in case a message was lost. Call it in each round of chores. */
+  /** Tells the others a new level of the cluster, and repeats it in case a message was lost. Call it after each step of the core. */
   say(cluster: number, now: number): void {
     if (cluster === this.#own.cluster && now < this.#saidAt + REPEAT_MS) return;
     this.#own = { ...this.#own, cluster };

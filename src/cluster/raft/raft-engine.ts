@@ -363,7 +363,6 @@ export class RaftEngine implements LogEngine {
     const at = now();
     this.#reportProblems(at);
     if (this.#core === undefined) return;
-    this.#levels.say(this.#core.level, at);
     if (at < this.#reviewAt) return;
     this.#reviewAt = at + REVIEW_MS;
     this.#describeOthers();
@@ -421,6 +420,9 @@ export class RaftEngine implements LogEngine {
       return;
     }
     this.#showLease(core, at);
+    // The level at the end of the log, which is known right after a restart. An older program that heard a lower one
+    // would join, and could then join no other cluster.
+    this.#levels.say(core.membership.membership.level, at);
     this.#server.logEndsAt(core.lastIndex, core.log.durable);
     // This comes before the effects, so that the list of a new master arrives before its first heartbeat.
     const isNewList = this.#commits.say(core, at);

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { completionScript } from '../../src/cli/completion/completion-command.ts';
@@ -46,14 +46,9 @@ export async function buildDebianPackage(platform: Platform, output: string, scr
   add('usr/share/man/man1/swarmkeeper.1.gz', gzipSync(manPage(program)));
   addFile(join(ROOT, 'LICENSE'), 'usr/share/doc/swarmkeeper/copyright');
   add('usr/share/doc/swarmkeeper/changelog.gz', gzipSync(readFileSync(join(ROOT, 'CHANGELOG.md'))));
-  const documents = [
-    'README.md',
-    'SECURITY.md',
-    'USING.md',
-    ...['using', 'reference', 'operating', 'monitoring', 'postgresql'].flatMap((folder) =>
-      readdirSync(join(ROOT, 'docs', folder)).map((name) => `${folder}/${name}`),
-    ),
-  ];
+  const documents = globSync(['*.md', '{using,reference,operating,monitoring,postgresql,examples,images}/*'], {
+    cwd: join(ROOT, 'docs'),
+  });
   for (const name of documents) {
     addFile(join(ROOT, 'docs', name), `usr/share/doc/swarmkeeper/${name}`, name.endsWith('.sh') ? 0o755 : 0o644);
   }

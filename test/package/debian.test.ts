@@ -65,7 +65,7 @@ const asAnn = (...command: string[]) =>
 
 test('the package has the manual', { skip }, () => {
   const manual = join(system.path, 'usr/share/doc/swarmkeeper');
-  for (const [page] of readFileSync(join(manual, 'README.md'), 'utf8').matchAll(/operating\/[\w-]+\.md/g)) {
+  for (const [page] of readFileSync(join(manual, 'README.md'), 'utf8').matchAll(/(?<=\]\()\w[\w/-]*\.md/g)) {
     assert.ok(existsSync(join(manual, page)), `the package lacks ${page}`);
   }
   accessSync(join(manual, 'postgresql/copy-totals.sh'), constants.X_OK);

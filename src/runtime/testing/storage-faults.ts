@@ -8,6 +8,7 @@ import {
   openSync,
   readFileSync,
   readSync,
+  renameSync,
   rmSync,
   truncateSync,
   writeSync,
@@ -118,6 +119,9 @@ function losePower(image: string, folder: string): void {
   const script = 'import fcntl, os, struct, sys; fcntl.ioctl(os.open(sys.argv[1], 0), 0x8004587d, struct.pack("I", 2))';
   execFileSync('python3', ['-c', script, folder]);
   execFileSync('umount', [folder]);
+  // A mount namespace of another test may still hold the dead file system, and the same image would lead back to it.
+  execFileSync('cp', ['--sparse=always', image, `${image}.new`]);
+  renameSync(`${image}.new`, image);
   execFileSync('mount', ['-o', 'loop', image, folder]);
 }
 

@@ -379,7 +379,8 @@ export class VersionedPath {
       return stage;
     } catch (error) {
       await stage.release('nothing');
-      throw error;
+      // A follower that waits for this problem reports it with its path.
+      throw Object.assign(error as Error, { path: this.path });
     }
   }
 

@@ -78,3 +78,37 @@ test('an update fails whole while a program that its user cannot see has connect
   assert.equal(sqlite(join(stage.copy, 'shop.db'), 'select count(*) from tasks'), '100\n');
   assert.equal(sqlite(join(stage.copy, 'shop (edited).db'), 'select count(*) from answers'), '20\n');
 });
+
+test('a follower that starts while an open database holds up an interrupted switch waits for it', {
+  skip: skip || missingPrograms('strace'),
+}, async (t) => {
+  const stage = await UserStage.open(t);
+  const publish = (task: string, statements: string): Promise<number> =>
+    stage.publish(() => {
+      change(stage.source, { assignment: task });
+      sqlite(join(stage.source, 'shop.db'), statements);
+    });
+  await publish('one', 'pragma journal_mode = wal; create table tasks (x); create table answers (x);');
+  assert.equal((await stage.get(['--no-seed']).ended()).code, 0);
+  const version = await publish('two', rows('tasks', 100));
+  const calls = '/^(rename|link)';
+  const killer = `strace -D -f -o /dev/null -e trace=${calls} -e inject=${calls}:signal=KILL -P`.split(' ');
+  const killed = await stage.get(['--follow'], [...killer, join(stage.copy, 'assignment')]).ended();
+  assert.equal(killed.signal, 'SIGKILL');
+
+  const notebook = stage.start(['sqlite3', '-bail', join(stage.copy, 'shop.db')]);
+  notebook.tell('.print connected');
+  await notebook.until('it has connected', () => notebook.stdout !== '');
+  const follower = stage.get(['--follow']);
+  await printed(follower, 'problem', { code: 'DATABASE_OPEN', path: stage.copy });
+  notebook.tell(`${rows('answers', 20)}\n.quit`);
+  await follower.until('it has the version', () => eventsOf(follower, 'updated').at(-1)?.version === version);
+  assert.equal(readFileSync(join(stage.copy, 'assignment'), 'utf8'), 'two');
+  assert.equal(sqlite(join(stage.copy, 'shop.db'), 'select count(*) from tasks'), '100\n');
+  assert.equal(sqlite(join(stage.copy, 'shop (edited).db'), 'select count(*) from answers'), '20\n');
+  assert.deepEqual(
+    eventsOf(follower, 'problem', 'recovered').map(({ event }) => event),
+    ['problem', 'recovered'],
+  );
+  assert.ok(eventsOf(follower, 'kept').length > 0, 'it has not said where the answers are');
+});

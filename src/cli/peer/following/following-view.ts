@@ -10,7 +10,9 @@ import type { TransferView } from '../view/transfer-view.ts';
 import { followerLines } from './follower-lines.ts';
 import { FollowingNews, type NewsOptions } from './following-news.ts';
 
-const LOOK_FOR_DISK_MS = 2_000;
+/** These problems can keep a follower from starting. An open file does so if it holds up an interrupted switch. */
+const PASSING_PROBLEMS: ReadonlySet<string> = new Set(['UNMOUNTED', 'DATABASE_OPEN', 'FILE_OPEN']);
+const RETRY_MS = 2_000;
 
 /** A path that the command has announced. */
 interface Shown {
@@ -42,8 +44,8 @@ export class FollowingView {
     view.addLines((rows) => this.#lines(rows));
   }
 
-  /** Starts to follow a path. If its disk is away, it says so and waits. @throws {PeerError} TIMED_OUT */
-  async whenMounted(
+  /** Starts to follow a path. It reports a passing problem, and waits for its end. @throws {PeerError} TIMED_OUT */
+  async whenPossible(
     start: () => Promise<ContentHandle>,
     signal: AbortSignal,
     timeoutMs = Number.POSITIVE_INFINITY,
@@ -55,12 +57,12 @@ export class FollowingView {
         if (told !== undefined) this.#news.knowProblem(await this.#peer.status(download.sha1), told);
         return download;
       } catch (error) {
-        const { code, message, path } = error as Error & { code?: string; path?: string };
-        if (code !== 'UNMOUNTED') throw error;
+        const { code = '', message, path } = error as Error & { code?: string; path?: string };
+        if (!PASSING_PROBLEMS.has(code)) throw error;
         if (message !== told) this.#news.tellProblem(path, { code, message });
         told = message;
         if (performance.now() >= endMs) throw timedOut(path ?? 'the download', timeoutMs, message);
-        await untilAborted(sleep(LOOK_FOR_DISK_MS), signal);
+        await untilAborted(sleep(RETRY_MS), signal);
       }
     }
   }

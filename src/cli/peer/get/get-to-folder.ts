@@ -149,7 +149,7 @@ async function getOne(
       patiently(() =>
         peer.get(request.text, { ...request, signal, givesUp: true, onWarning, onFound, onWaiting, isRepeated }),
       );
-    const download = await (versions ? versions.whenMounted(start, signal, options.timeout) : start());
+    const download = await (versions ? versions.whenPossible(start, signal, options.timeout) : start());
     for (const warning of download.warnings) view.warn(warning);
     if (versions) await versions.add(download.id);
     else if (!peer.isOnlyFile(download.sha1)) view.show(peer.content(download.sha1));

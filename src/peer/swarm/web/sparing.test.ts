@@ -72,6 +72,16 @@ describe('Web seeds are spared', () => {
     assert.deepEqual(pass(100_000, { ...FASTER, rate: MB }), NO_CHANGE);
   });
 
+  it('while neighbours fill the download rate, wherever a short gap of theirs falls', () => {
+    for (let beforeMs = STEP_MS; beforeMs <= 1_000; beforeMs += STEP_MS) {
+      const pass = download();
+      pass(5_000, FASTER);
+      pass(beforeMs, { ...FASTER, rate: MB });
+      assert.deepEqual(pass(100, { ...FASTER, rate: MB, neighbours: MB / 2 }), NO_CHANGE);
+      assert.deepEqual(pass(2_000, { ...FASTER, rate: MB }), NO_CHANGE);
+    }
+  });
+
   it('if neighbours overtake them before the next trial is due', () => {
     const pass = download();
     pass(2_000, { ...FASTER, neighbours: MB });
@@ -122,6 +132,12 @@ describe('Spared web seeds are used again', () => {
       assert.deepEqual(pass(60_000, { ...FASTER, neighbours }), NO_CHANGE);
     });
   }
+
+  it('within three ticks if the neighbours stall after they have filled the download rate', () => {
+    const pass = download();
+    pass(5_500, { ...FASTER, rate: MB });
+    assert.equal(pass(3_000, { ...FASTER, rate: MB, neighbours: 0 }).used.length, 1);
+  });
 
   it('not for a short gap, nor if the neighbours are only a little slower', () => {
     const pass = download();

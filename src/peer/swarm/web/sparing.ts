@@ -64,6 +64,8 @@ export class Sparing {
   readonly #recheckWait = new Backoff(RECHECK_WAIT);
   /** The time and the totals when the current period began. */
   #start: Period;
+  /** True if our rate limit has held data back at any call in the current period. A single look may fall into a gap. */
+  #hasReachedLimit = false;
   /** Defined while the web seeds are in use, from their first bytes on. */
   #measurement: Measurement | undefined;
   /** Defined while they are spared. */
@@ -83,6 +85,7 @@ export class Sparing {
   update(nowMs: number): boolean {
     const wasSpared = this.isSpared;
     const start = this.#start;
+    this.#hasReachedLimit ||= this.#facts.isRateLimited();
     if (nowMs - start.ms < (wasSpared ? SPARED_PERIOD_MS : IN_USE_PERIOD_MS)) return false;
     const end = this.#totals(nowMs);
     this.#start = end;
@@ -93,6 +96,7 @@ export class Sparing {
     };
     if (wasSpared) this.#considerUsing(nowMs, period);
     else this.#considerSparing(nowMs, period);
+    this.#hasReachedLimit = false;
     return this.isSpared !== wasSpared;
   }
 
@@ -109,14 +113,14 @@ export class Sparing {
   /** Returns whether the neighbours might keep up if they were alone. */
   #isPromising(neighbourSpeed: number, webSpeed: number): boolean {
     // A web seed can take nearly all of a limited rate.
-    if (this.#facts.isRateLimited()) return neighbourSpeed > 0;
+    if (this.#hasReachedLimit) return neighbourSpeed > 0;
     const isLong = this.#facts.bytesLeft() >= webSpeed * TRIAL_FROM_SECONDS;
     return neighbourSpeed >= webSpeed * (isLong ? PROMISING : 1);
   }
 
   #considerUsing(nowMs: number, period: Period): void {
     // Another source would add nothing.
-    if (this.#facts.isRateLimited()) return;
+    if (this.#hasReachedLimit) return;
     const { webSpeed, untilMs } = this.#spared!;
     if (speedOf(period.neighbourBytes, period) < webSpeed * KEEPING_UP) {
       this.#nextTrialMs = nowMs + this.#trialWait.next();

@@ -95,6 +95,17 @@ test('gives up after the last attempt and says why', async () => {
   assert.equal(tracker.heard.length, 4);
 });
 
+test('sends every attempt, however early its timers fire', async () => {
+  await using tracker = await TestUdpTracker.open();
+  await using udp = open({ ...SYSTEM_CLOCK, now: () => 0 });
+  tracker.manner = () => 'silence';
+  await assert.rejects(udp.announce(at(tracker), fields(), { waitMs: 1, copies: 4 }, NEVER), { code: 'NO_ANSWER' });
+  // The tracker reads in order, so it has heard all attempts when it answers the next announce.
+  tracker.manner = ({ transactionId }) => (transactionId === tracker.heard[0].transactionId ? 'silence' : 'reply');
+  await udp.announce(at(tracker), fields(), PATIENT, NEVER);
+  assert.equal(tracker.connects.length, 5);
+});
+
 test('renews a connection ID after a minute', async () => {
   await using tracker = await TestUdpTracker.open();
   let passedMs = 0;

@@ -35,6 +35,7 @@ interface KnownTracker {
 /** A connect request in flight. */
 interface Connecting {
   readonly transaction: UdpTransaction<'connect'>;
+  copiesSent: number;
   /** When its last copy was sent. */
   sentAtMs: number;
   /** The announces that wait for it. */
@@ -96,6 +97,7 @@ export class UdpTrackers {
     const { waitMs, copies, signal } = asking;
     tracker.connecting ??= {
       transaction: this.#transactions.begin('connect'),
+      copiesSent: 0,
       sentAtMs: Number.NEGATIVE_INFINITY,
       waiting: 0,
     };
@@ -103,13 +105,18 @@ export class UdpTrackers {
     const { transaction } = connecting;
     connecting.waiting++;
     try {
+      // Another announce may just have sent a copy.
+      let isDue = clock.now() - connecting.sentAtMs >= waitMs;
       for (let copy = 0; copy < copies; copy++) {
-        // Another announce may just have sent a copy. Timers may fire slightly early.
-        const isDue = clock.now() - connecting.sentAtMs >= waitMs * 0.9;
-        if (isDue) connecting.sentAtMs = clock.now();
+        if (isDue) {
+          connecting.copiesSent++;
+          connecting.sentAtMs = clock.now();
+        }
+        const sentBefore = connecting.copiesSent;
         const answer = isDue
           ? await transaction.ask(encodeConnectRequest(transaction.id), { ...asking, copies: 1 })
           : await withTimeout(clock, waitMs, signal, transaction.answer);
+        isDue = connecting.copiesSent === sentBefore;
         if (!answer) continue;
         const { reply } = answer;
         if (reply.action === 'error') throw new TrackerError('REFUSED', `the tracker refused: ${reply.message}`);

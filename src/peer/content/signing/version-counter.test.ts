@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { cpSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Logger } from '../../../runtime/logger.ts';
@@ -49,6 +50,20 @@ test('peers that share at the same time never give one number to two contents', 
   };
   const all = (await Promise.all([1, 2, 3].map(share))).flat();
   assert.equal(new Set(all).size, 9);
+});
+
+test('a peer keeps its number if another peer takes the next one while it waits for the disk', async (t) => {
+  const folder = temporaryFolder();
+  await next(folder, 'a');
+  await using anyFile = await open(import.meta.filename);
+  const sync = t.mock.method(Object.getPrototypeOf(anyFile), 'sync').mock;
+  let quick: Version | undefined;
+  sync.mockImplementationOnce(async () => {
+    quick = await next(folder, 'quick');
+  });
+  const slow = await next(folder, 'slow');
+  assert.deepEqual([slow.number, quick?.number], [2, 3]);
+  assert.deepEqual(await new VersionCounter(folder, Scope.root()).later(slow), quick);
 });
 
 test('a counter that was lost, restored or damaged continues above a version that is known', async () => {

@@ -1,7 +1,7 @@
 // Gives each version of a path its number. All peers of a user share these files, without a lock: the last version of
 // each key is in `ab/abcd...ef.NUMBER`. Creating that file fails if another process has taken the number.
 
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { SigningKey } from '../../../runtime/ed25519.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
@@ -97,25 +97,36 @@ export class VersionCounter {
   /** @returns false if another process was quicker */
   async #take(version: Version): Promise<boolean> {
     const { key, number } = version;
-    const file = this.#fileOf(key, number);
-    const folder = dirname(file);
-    // Most paths never get a second version, and should not wait for the disk. A lost number is repaired like a lost
-    // counter.
-    const isSynced = number > 1;
-    const options = { flag: 'wx', mode: PRIVATE_FILE, flush: isSynced };
-    const create = () => writeFile(file, encodeVersion(version), options).then(() => true, unlessItExists);
-    const isNew = await create().catch(async (error: NodeJS.ErrnoException) => {
+    const path = this.#fileOf(key, number);
+    const file = await this.#create(path);
+    if (!file) return false;
+    try {
+      await file.writeFile(encodeVersion(version));
+      // The name may have been free only because another process has used it and moved on. Look before waiting for the
+      // disk: meanwhile others take the next numbers, and all would keep making each other try again.
+      const numbers = await this.#numbersOf(key);
+      if (numbers.some((other) => other > number)) return false;
+      // Most paths never get a second version, and should not wait for the disk. A lost number is repaired like a lost
+      // counter.
+      if (number > 1) {
+        await file.sync();
+        await syncFolderAsync(dirname(path));
+      }
+      for (const other of numbers) if (other < number) await rm(this.#fileOf(key, other), { force: true });
+      return true;
+    } finally {
+      await file.close();
+    }
+  }
+
+  /** @returns false if the file exists */
+  async #create(path: string): Promise<FileHandle | false> {
+    const create = () => open(path, 'wx', PRIVATE_FILE).catch(unlessItExists);
+    return await create().catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
-      for (const each of [this.#folder, folder]) await mkdir(each, PRIVATE_FOLDER).catch(unlessItExists);
+      for (const each of [this.#folder, dirname(path)]) await mkdir(each, PRIVATE_FOLDER).catch(unlessItExists);
       return await create();
     });
-    if (!isNew) return false;
-    if (isSynced) await syncFolderAsync(folder);
-    const numbers = await this.#numbersOf(key);
-    // The name may have been free only because another process has used it and moved on.
-    if (numbers.some((other) => other > number)) return false;
-    for (const other of numbers) if (other < number) await rm(this.#fileOf(key, other), { force: true });
-    return true;
   }
 
   async #numbersOf(key: string): Promise<number[]> {

@@ -25,6 +25,7 @@ const SHELL_COMMAND = '^src/runtime/text/shell-command\\.ts$';
 /** The warnings that `status` and the pages share. */
 const WARNINGS = '^src/api/warnings/';
 const TORRENT_COMMAND = '^src/api/torrent-command\\.ts$';
+const PATIENT_REMOVAL = '^src/api/patient-removal\\.ts$';
 const forbid = (from, to) => ({
   name: `${from}-does-not-import-${to.join('-')}`,
   severity: 'error',
@@ -78,13 +79,24 @@ module.exports = {
       from: { path: '^web/src/' },
       to: {
         path: '^(src|sim|test|bench)/',
-        pathNot: [SCHEMAS, CONTENT, PEER_LIMITS, LACKS, VISIBLE_TEXT, SHOWN_VALUES, ADDRESS, WARNINGS, TORRENT_COMMAND],
+        pathNot: [
+          SCHEMAS,
+          CONTENT,
+          PEER_LIMITS,
+          LACKS,
+          VISIBLE_TEXT,
+          SHOWN_VALUES,
+          ADDRESS,
+          WARNINGS,
+          TORRENT_COMMAND,
+          PATIENT_REMOVAL,
+        ],
       },
     },
     {
       name: 'warnings-run-in-a-browser',
       severity: 'error',
-      from: { path: [WARNINGS, TORRENT_COMMAND] },
+      from: { path: [WARNINGS, TORRENT_COMMAND, PATIENT_REMOVAL] },
       to: { pathNot: [WARNINGS, SCHEMAS, ADDRESS, SHELL_COMMAND, '^src/cluster/waiting-text\\.ts$'] },
     },
     {

@@ -19,6 +19,11 @@ describe('the settings', { skip: browserMissing }, () => {
   const admission = async (url: string, list: 'allow' | 'deny') =>
     (await (await fetch(`${url}/api/v1/admission?list=${list}`)).json()) as { mode: string; sha1s: string[] };
   const members = (page: Page) => page.getByRole('table', { name: /^Instances/ });
+  const outcomeOfRemoval = (page: Page) =>
+    page
+      .getByText(/^Removed .* from the cluster$/)
+      .or(page.getByRole('dialog').getByRole('alert'))
+      .innerText();
   const allowAllExceptDenied = async (page: Page, url: string) => {
     await page.getByText('All except the deny-list', { exact: true }).click();
     await waitFor('the mode', async () => (await admission(url, 'deny')).mode === 'deny');
@@ -78,19 +83,20 @@ describe('the settings', { skip: browserMissing }, () => {
       const gone = next === dead ? master : dead;
       const watched = cluster.instances.find((each) => each !== gone && each !== next)!;
       const { listening: added } = await cluster.add();
-      await gone.stop('SIGKILL');
       const api = new TrackerApi(next);
-      await waitFor('the master to see that one member is dead and the new one has caught up', async () => {
+      await waitFor('the master to see that the new member has caught up', async () => {
         const { members: all, commitIndex } = await api.cluster();
-        const named = (name: string) => all.find((member) => member.name === name);
-        return named(gone.listening.name)?.alive === false && named(added.name)?.appliedIndex === commitIndex;
+        return all.find(({ name }) => name === added.name)?.appliedIndex === commitIndex;
       });
-      const options = { servers: cluster.instances.map(({ url }) => url), serversMayGo: true } as const;
+      // The page offers the button immediately, but the master refuses for half a second.
+      const options = { servers: cluster.instances.map(({ url }) => url), serversMayGo: true, refusals: true } as const;
       await browser.visit(`${watched.url}/settings`, options, async (page) => {
         const row = members(page).getByRole('row', { name: gone.listening.name });
-        await row.getByText('Dead', { exact: true }).waitFor();
+        await row.getByText('stop it first').waitFor();
+        await gone.stop('SIGKILL');
         await row.getByRole('button', { name: 'Remove' }).click();
         await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+        assert.equal(await outcomeOfRemoval(page), `Removed ${gone.listening.name} from the cluster`);
         await row.waitFor({ state: 'detached' });
       });
       // Membership changes one step at a time, so the last step may follow a moment later.

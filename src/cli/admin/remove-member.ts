@@ -1,4 +1,4 @@
-import { setTimeout as pause } from 'node:timers/promises';
+import { removePatiently } from '../../api/patient-removal.ts';
 import { type Cluster, ClusterSchema, type Member } from '../../api/schemas.ts';
 import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
 import { nameOf, plainText } from '../../api/warnings/phrase.ts';
@@ -6,16 +6,9 @@ import { CommandError } from '../command-error.ts';
 import { formatTracker } from '../options/option-values.ts';
 import { askApi } from '../tracker-client/api-client.ts';
 import { SHORT_ID } from '../tracker-client/cluster-lines.ts';
-import { RETRY_MS, repeated } from '../tracker-client/repeated.ts';
+import { repeated } from '../tracker-client/repeated.ts';
 import type { AdminAccess } from './admin-access.ts';
 
-/**
- * How often to ask again after the master has refused. It counts a member as alive for half a second after its stop, and a replacement
- * needs a moment to catch up. So a script that has just stopped or started an instance would be refused by chance.
- */
-const MORE_TRIES = 8;
-/** Refusals that may end soon. After NOT_FOUND, a slave may still list the member. */
-const PASSING: ReadonlySet<string> = new Set(['MEMBER_ALIVE', 'MEMBER_NEEDED', 'NOT_FOUND']);
 /** Longer than the master waits for the members to agree. */
 const REMOVAL_MS = 15_000;
 
@@ -35,19 +28,16 @@ export async function removeMember(access: AdminAccess, name: string): Promise<M
   const path = `/api/v1/cluster/members/${encodeURIComponent(member.id)}`;
   const remove = (adminToken: string | undefined) =>
     askApi(tracker, path, ClusterSchema, { method: 'DELETE', adminToken, timeoutMs: REMOVAL_MS });
-  for (let tries = 0; ; tries++) {
+  const isListed = async () => (await askCluster()).members.some(({ id }) => id === member.id);
+  await removePatiently(member, async () => {
     try {
       await repeated(() => access.ask(remove));
-      return member;
-    } catch (cause) {
-      const { code, message } = cause as CommandError;
-      // An earlier try with an unknown outcome has removed it, or the cluster itself has.
-      if (code === 'NOT_FOUND' && !(await askCluster()).members.some(({ id }) => id === member.id)) return member;
-      if (!PASSING.has(code)) throw cause;
-      if (tries === MORE_TRIES) throw new CommandError(code, message.split(member.id).join(nameOf(member)), { cause });
+    } catch (error) {
+      // An earlier try with an unknown outcome may have removed it, or the cluster itself.
+      if ((error as CommandError).code !== 'NOT_FOUND' || (await isListed())) throw error;
     }
-    await pause(RETRY_MS);
-  }
+  });
+  return member;
 }
 
 /**

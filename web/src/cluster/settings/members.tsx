@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { removePatiently } from '../../../../src/api/patient-removal.ts';
 import type { Member, Settings } from '../../../../src/api/schemas.ts';
 import { KEY_FILE } from '../../../../src/api/warnings/launch-commands.ts';
 import { send } from '../../api/api-client.ts';
@@ -109,12 +110,12 @@ export function MembersCard({ settings, mayWrite }: { settings: Settings; mayWri
       </ConfirmDialog>
       <ConfirmDialog
         open={removing !== undefined}
-        title="Remove this member?"
+        title="Remove this instance?"
         confirm="Remove"
         danger
         onClose={() => setRemoving(undefined)}
         onConfirm={async () => {
-          await send('DELETE', `/api/v1/cluster/members/${removing!.id}`);
+          await removePatiently(removing!, () => send('DELETE', `/api/v1/cluster/members/${removing!.id}`));
           toast(`Removed ${removing!.name || removing!.id} from the cluster`);
         }}
       >

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, test } from 'node:test';
-import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { DEADLINE_MS, waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { CLIENT, Lan, missingForLan } from './lan.ts';
 import type { PathCounts } from './switch.ts';
 
@@ -22,6 +22,21 @@ describe('the network of the tests', { skip: missingForLan() }, () => {
         await meet(lan, from, to);
         assert.equal((await sendSome(lan, from, to, FEW, LARGEST_DATAGRAM)).received, FEW, `${from} to ${to}`);
       }
+    }
+  });
+
+  test('fetch does not use a connection of the network before', async () => {
+    for (const round of ['first', 'second']) {
+      await using lan = await Lan.open(['a']);
+      const serve = `require('node:http')
+        .createServer({ keepAliveTimeout: 600_000 }, (_, reply) => reply.end('${round}'))
+        .listen(80, () => console.log('listening'));`;
+      await using server = lan.run('a', process.execPath, ['-e', serve]);
+      await server.until('it listens', () => server.stdout);
+      const reply = await fetch(`http://${lan.host('a').address}`, { signal: AbortSignal.timeout(DEADLINE_MS) });
+      assert.equal(await reply.text(), round);
+      // The client does not learn that the server has ended.
+      await lan.set(['a'], [CLIENT], { block: 'everything' });
     }
   });
 

@@ -1,6 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
+import type { Duplex } from 'node:stream';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { NetworkNamespace } from './network-namespace.ts';
@@ -14,6 +16,7 @@ export const CLIENT = 'client';
  */
 const PREFIX = '10.69.0';
 const DEVICE = 'eth0';
+const FETCH_CONNECTED = 'undici:client:connected';
 
 /** A host on the network. To the others it looks like a separate machine. */
 export interface Host {
@@ -44,6 +47,9 @@ export class Lan implements AsyncDisposable {
   readonly #inside: NetworkNamespace;
   readonly #hosts: readonly Host[];
   readonly #switch: Switch;
+  /** `fetch` keeps its connections open. The next network has the same addresses, and a request on an old connection would hang. */
+  readonly #fetchSockets: Duplex[] = [];
+  readonly #onFetchConnected = (message: unknown) => this.#fetchSockets.push((message as { socket: Duplex }).socket);
   #normal: Path = {};
 
   /**
@@ -82,6 +88,7 @@ export class Lan implements AsyncDisposable {
     this.#inside = inside;
     this.#hosts = hosts;
     this.#switch = between;
+    subscribe(FETCH_CONNECTED, this.#onFetchConnected);
   }
 
   /** The names of the hosts other than the client. */
@@ -151,6 +158,8 @@ export class Lan implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    unsubscribe(FETCH_CONNECTED, this.#onFetchConnected);
+    for (const socket of this.#fetchSockets) socket.destroy();
     this.#home.enter();
     await this.#switch[Symbol.asyncDispose]();
     for (const namespace of [this.#home, this.#inside, ...this.#hosts.map((host) => host.namespace)]) namespace.close();

@@ -94,6 +94,7 @@ describe('the settings', { skip: browserMissing }, () => {
         const row = members(page).getByRole('row', { name: gone.listening.name });
         await row.getByText('stop it first').waitFor();
         await gone.stop('SIGKILL');
+        await row.getByText('Dead', { exact: true }).waitFor();
         await row.getByRole('button', { name: 'Remove' }).click();
         await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
         assert.equal(await outcomeOfRemoval(page), `Removed ${gone.listening.name} from the cluster`);

@@ -25,7 +25,7 @@ describe('the network of the tests', { skip: missingForLan() }, () => {
     }
   });
 
-  test('fetch does not use a connection of the network before', async () => {
+  test('fetch does not reuse a connection from an earlier network', async () => {
     for (const round of ['first', 'second']) {
       await using lan = await Lan.open(['a']);
       const serve = `require('node:http')

@@ -10,5 +10,6 @@ export const ListeningSchema = z.object({
   name: z.string(),
   hosts: z.array(z.string()),
   data: z.string(),
+  private: z.boolean(),
 });
 export type Listening = z.infer<typeof ListeningSchema>;

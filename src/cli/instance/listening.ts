@@ -16,14 +16,18 @@ export function printListening({ tracker, cluster, name, dataDir }: RunningInsta
     name,
     hosts: [...tracker.clientHosts],
     data: dataDir,
+    private: tracker.isPrivate,
   } satisfies Listening);
 }
 
 /** Tells people which tracker addresses to put into torrents and where the pages are. */
 export function printWelcome({ tracker, cluster, name, dataDir, certificate, options }: RunningInstance): void {
   printLine(`Instance ${name} of cluster ${cluster} is running.`);
-  const { awaited = 0 } = tracker.status();
+  const { awaited = 0, members } = tracker.status();
   if (awaited > 0) printLine(`The instance is ${waitingText(awaited)}, or for a running cluster to join.`);
+  if (!tracker.settings.member.mayFound && !members.some(({ voter }) => voter)) {
+    printLine('The instance is waiting for the cluster of --member. To create a new cluster instead, add --expect.');
+  }
   printLine();
   printLine('Tracker addresses for your torrents:');
   for (const host of tracker.clientHosts) printLine(`  ${announceUrls(host, tracker.clientPort).join('  or  ')}`);

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { isLocalBroker, parseBroker, readBrokerLogin } from '../../cluster/transport/jms/broker-address.ts';
+import type { MemberAddress } from '../../cluster/transport/lan/introductions.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
 import { isLoopback, isWildcard } from '../../net/address.ts';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
@@ -17,9 +18,8 @@ import { hasLan, hostsOf, type InstanceOptions, memberPortOf, type SingleInstanc
 export function memberNetworkOf(options: SingleInstanceOptions): MemberNetwork {
   const [host] = hostsOf(options);
   if (options.transport === 'lan') {
-    const { host: given = [host], memberGroup: group, member, join, advertise } = options;
-    const members = join ? [...join.map((each) => ({ ...each, isToJoin: true })), ...(member ?? [])] : member;
-    return { transport: 'lan', host: given[0], port: memberPortOf(options), group, members, advertise };
+    const { memberGroup: group, advertise } = options;
+    return { transport: 'lan', host, port: memberPortOf(options), group, members: namedMembers(options), advertise };
   }
   return {
     transport: 'jms',
@@ -28,6 +28,20 @@ export function memberNetworkOf(options: SingleInstanceOptions): MemberNetwork {
     login: readBrokerLogin(options.brokerLoginFile, process.env),
     ca: options.brokerCa === undefined ? undefined : readCertificates(options.brokerCa),
   };
+}
+
+/** The instances of `--member` may have a cluster that is down right now. Only `--expect` says that a new one is wanted. */
+export function mayFound({ member, expect }: SingleInstanceOptions): boolean {
+  return member === undefined || expect !== undefined;
+}
+
+function namedMembers(options: SingleInstanceOptions): MemberAddress[] | undefined {
+  const { member = [], join = [] } = options;
+  const members = [
+    ...join.map((each) => ({ ...each, option: '--join', isToJoin: true })),
+    ...member.map((each) => ({ ...each, isToJoin: !mayFound(options) })),
+  ];
+  return members.length === 0 ? undefined : members;
 }
 
 /** Checks that the other instances can connect to this one. @throws {CommanderError} for wrong usage */

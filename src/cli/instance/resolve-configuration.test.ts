@@ -55,7 +55,7 @@ test('the command that adds an instance repeats the shared flags, without secret
     ['--interval 60 --election-timeout 300', '--election-timeout 300 --interval 60'],
     [
       `--private ${shapes} --commit all --election-timeout 900 --replace-after 5`,
-      '--replace-after 5 --election-timeout 900 --commit all ' +
+      '--replace-after 5 --private --election-timeout 900 --commit all ' +
         '--announce-url "/sq/KEY/announce" --announce-url "/announce.php?pid=KEY" --interval 1800',
     ],
   ]) {

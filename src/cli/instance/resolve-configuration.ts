@@ -16,6 +16,7 @@ import type { CheckedFiles } from './checked-options.ts';
 import { hostsOf, instanceNameOf, type SingleInstanceOptions, sharedFlagsOf } from './instance-options.ts';
 import { clientAddresses } from './launch/client-addresses.ts';
 import { launchOfInstance } from './launch/instance-launch.ts';
+import { mayFound } from './member-network.ts';
 
 /** What a starting instance has found out beside its options. */
 export interface Start {
@@ -50,7 +51,8 @@ export function resolveConfiguration(
       launch: launchOfInstance(command, { cluster, data: folder }, clientAddresses(options, files.certificate)),
       network: files.network,
       etcd: files.etcd,
-      expect: options.expect,
+      expect: options.expect ?? DEFAULTS.member.expect,
+      mayFound: mayFound(options),
       commit: options.commit ?? DEFAULTS.member.commit,
       electionTimeoutMs: options.electionTimeout ?? DEFAULTS.member.electionTimeoutMs,
       replaceAfterMs: replaceAfter === undefined ? DEFAULTS.member.replaceAfterMs : replaceAfter * 1_000,

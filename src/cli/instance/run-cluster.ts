@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Launch } from '../../api/launch-schemas.ts';
 import { aboutOtherCluster, aboutSuccessor } from '../../api/warnings/other-cluster.ts';
-import { isLoopback } from '../../net/address.ts';
+import { FOUNDING_NOTICE } from '../../cluster/founding-notice.ts';
+import { authority, isLoopback } from '../../net/address.ts';
 import { readableLogLine } from '../../runtime/logger.ts';
 import type { MulticastGroup } from '../../tracker/base/listen-address.ts';
 import { CommandError } from '../command-error.ts';
@@ -19,6 +20,7 @@ import { type ClusterView, ClusterWatch } from './cluster-watch.ts';
 import { InstanceProcess } from './instance-process.ts';
 import { type Invitation, invitationLines, joiningCommand } from './lan-cluster.ts';
 import { announceUrls, pagesUrl } from './listening.ts';
+import type { Listening } from './listening-line.ts';
 import { RelatedClusterWatch } from './related-cluster-watch.ts';
 import { warnOfInterval } from './short-interval.ts';
 import { aboutUnusedRestores } from './unused-restores.ts';
@@ -83,6 +85,7 @@ class ClusterRun {
   #stopping = false;
   /** Undefined without --lan, and until the instances run. */
   #relatedWatch: RelatedClusterWatch | undefined;
+  #hasToldFounding = false;
   #hasToldOtherCluster = false;
   #toldUrls: readonly string[] = [];
   /** Ends that were already reported while other instances were running. */
@@ -137,7 +140,7 @@ class ClusterRun {
           ...each,
           args: [...each.args, ...moreArgs],
           launch: this.#plan.launch,
-          onLog: (line) => this.#log(each.name, line),
+          onLog: (line) => (line.includes(FOUNDING_NOTICE) ? this.#tellFounding() : this.#log(each.name, line)),
         }),
     );
     this.#watch = new ClusterWatch(this.#instances, { rates: this.#view !== undefined });
@@ -193,6 +196,14 @@ class ClusterRun {
       this.#seen = view;
       await sleep(WATCH_MS, undefined, { ref: false });
     }
+  }
+
+  /** Every founder logs the notice, but one line is enough. */
+  #tellFounding(): void {
+    if (this.#hasToldFounding) return;
+    this.#hasToldFounding = true;
+    const { cluster } = this.#plan;
+    this.#tell({ event: 'founded', cluster }, `Created the new, empty cluster ${cluster}.`);
   }
 
   #tellNotJoined(): void {
@@ -293,7 +304,7 @@ class ClusterRun {
 
   /** Prints the pages and the tracker addresses. For `npm start`, these lines and the live view must fit 24 rows of 80 columns. */
   #welcome(): void {
-    const { cluster, group, data, joins, invitation, json } = this.#plan;
+    const { cluster, data, joins, invitation, json } = this.#plan;
     const listening = this.#instances.map((each) => each.listening!);
     if (json && invitation) {
       const command = joiningCommand(invitation, listening[0]) ?? null;
@@ -310,16 +321,23 @@ class ClusterRun {
     if (peerPages !== undefined) printLine(`Share and download: ${peerPages}`);
     printLine(`Data:               ${data}`);
     printLine('Tracker addresses for your torrents:');
-    const urls = listening.map((each) => announceUrls(each.hosts[0], each.clientPort));
-    for (const pair of urls) printLine(`  ${pair.join('  or  ')}`);
-    this.#toldUrls = urls.flat();
-    printLine(`  udp://${formatGroup(group)}/announce  (for clients that support multicast)`);
-    printLine();
+    this.#printUrls(listening);
     if (hosts.every(isLoopback)) {
       const how = process.env.npm_lifecycle_event === 'start' ? 'run `npm start -- --lan`' : 'add --lan';
       printLine(`Only this machine can connect. To serve your network, ${how}.`);
-    } else if (invitation) for (const line of invitationLines(invitation, listening)) printLine(line);
+    } else if (invitation) for (const line of ['', ...invitationLines(invitation, listening)]) printLine(line);
     printLine(`Press Ctrl-C to stop.${count === 1 ? '' : ' Kill one of the instances to see another take over.'}`);
+  }
+
+  #printUrls(instances: readonly Listening[]): void {
+    const isPrivate = instances.some((each) => each.private);
+    const urls = instances.map(({ hosts, clientPort }) =>
+      isPrivate ? [`http://${authority(hosts[0], clientPort)}/PASSKEY/announce`] : announceUrls(hosts[0], clientPort),
+    );
+    for (const ofInstance of urls) printLine(`  ${ofInstance.join('  or  ')}`);
+    this.#toldUrls = urls.flat();
+    if (isPrivate) printLine('The tracker is private. `swarmkeeper users add NAME` makes a passkey.');
+    else printLine(`  udp://${formatGroup(this.#plan.group)}/announce  (for clients that support multicast)`);
   }
 }
 

@@ -4,7 +4,7 @@ import { type Command, type CommandUnknownOpts, Option } from '@commander-js/ext
 import type { Launch } from '../../api/launch-schemas.ts';
 import { KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
 import { authority, isLoopback } from '../../net/address.ts';
-import { allArguments, withConfigOption } from '../options/configuration.ts';
+import { allArguments, CONFIG_OPTION, configFileOf, withConfigOption } from '../options/configuration.ts';
 import { commandWith } from '../options/flags.ts';
 import { withHomePaths } from '../options/home-paths.ts';
 import { INSTANCE_FLAGS } from '../options/instance-flags.ts';
@@ -161,7 +161,7 @@ async function planOf(options: UpOptions, invocation: Invocation): Promise<Clust
     return { name, port: options.port === 0 ? 0 : options.port + i, args };
   });
   const invitation = lan && invitationOf(options, command);
-  const peer = options.peer && peerPlanOf(options);
+  const peer = options.peer && peerPlanOf(options, invocation);
   const home = dataFolderOf({ cluster });
   const up: Launch['up'] = {
     isLan: lan === true,
@@ -182,12 +182,13 @@ function invitationOf({ keyFile, transport, engine }: UpOptions, command: Comman
 }
 
 /** Makes the peer search only on the instances' own interfaces: another cluster on the network may use the same group. */
-function peerPlanOf(options: UpOptions): PeerPlan {
+function peerPlanOf(options: UpOptions, { typed }: Invocation): PeerPlan {
   const interfaces = hostsOf(options).filter(isIPv4);
   // If the cluster serves only this machine, so does the peer.
   const [first] = interfaces;
   const data = dataFolderOf(options);
   const hasOwnData = options.data !== undefined && holdsPeer(data, dataFolderOf({ cluster: options.cluster }));
+  const config = configFileOf(typed, START_ENVIRONMENT);
   return {
     apiPort: options.peerPort,
     args: [
@@ -195,6 +196,7 @@ function peerPlanOf(options: UpOptions): PeerPlan {
       ...interfaces.flatMap((address) => ['--interface', address]),
       ...(first !== undefined && isLoopback(first) ? ['--host', first] : []),
       ...(hasOwnData ? ['--data', data] : []),
+      ...(config === undefined ? [] : [CONFIG_OPTION, resolve(config)]),
     ],
   };
 }

@@ -61,8 +61,8 @@ export async function settingsOf(
   args: readonly string[],
   environment: NodeJS.ProcessEnv,
 ): Promise<readonly Setting[]> {
-  const file = argumentOf(args, CONFIG_OPTION) ?? environment[CONFIG_VARIABLE];
-  const configured = file === undefined ? new Map<string, Given>() : await readTable(expandHome(file), command);
+  const file = configFileOf(args, environment);
+  const configured = file === undefined ? new Map<string, Given>() : await readTable(file, command);
   const fromOpentracker = await opentrackerSettings(command, (key) => {
     const value = argumentOf(args, `--${key}`) ?? valueIn(environment, variableFor(key)) ?? configured.get(key)?.value;
     return value === undefined ? undefined : String(value);
@@ -128,6 +128,12 @@ export async function instanceSettings(config: string | undefined): Promise<Inst
   if (command === undefined) return undefined;
   const get = (key: string) => valueIn(START_ENVIRONMENT, variableFor(key)) ?? [tables[command][key]].flat()[0];
   return { file, command, get: (key) => get(key)?.toString() };
+}
+
+/** Returns the path of the configuration file, if the arguments or the environment name one. */
+export function configFileOf(args: readonly string[], environment: NodeJS.ProcessEnv): string | undefined {
+  const file = argumentOf(args, CONFIG_OPTION) ?? environment[CONFIG_VARIABLE];
+  return file === undefined ? undefined : expandHome(file);
 }
 
 /** Adds the option that names the configuration file. */

@@ -178,22 +178,22 @@ export const INSTANCE_FLAGS = {
     choices: COMMIT_RULES,
     isSameEverywhere: true,
   },
+  '--private': {
+    help: 'Make the cluster a private tracker, which serves only users with a passkey (see `swarmkeeper users`). It stays private without this option',
+    isSameEverywhere: true,
+  },
 } as const satisfies Flags;
 
 /** The flags of `tracker`. */
 export const TRACKER_FLAGS = {
   ...INSTANCE_FLAGS,
   '--expect <n>': {
-    help: 'Form a new cluster once this many instances are running, including this one; ignored if the cluster exists',
+    help: 'Form a new cluster once this many instances are running, including this one; ignored if the cluster exists (default: 1; with --member, never form one)',
     parse: values.expectedInstances,
-    default: DEFAULTS.member.expect,
   },
   '--member-port <n>': {
     help: 'TCP and UDP port for the other instances; 0 picks a free one (default: 6968, or 0 on loopback)',
     parse: values.port,
-  },
-  '--private': {
-    help: 'Make the cluster a private tracker, which serves only users with a passkey (see `swarmkeeper users`). It stays private without this option',
   },
   '--announce-url <url>': {
     help: "Additional announce URL pattern, with KEY in place of the passkey, such as '/sq/KEY/announce' or '?torrent_pass=KEY'; may be repeated. Give every instance the same ones",
@@ -207,11 +207,11 @@ export const TRACKER_FLAGS = {
     onReload: 'ignored',
   },
   '--member <host:port>': {
-    help: `Another instance of the cluster, where multicast does not reach; may be repeated. One is enough to find the others. A name may have several addresses (default port: ${values.FIXED_MEMBER_PORT})`,
+    help: `Another instance of the cluster, where multicast does not reach; may be repeated. One is enough to find the others. Without --expect, wait for its cluster and never create one. A name may have several addresses (default port: ${values.FIXED_MEMBER_PORT})`,
     parse: values.memberAddresses,
   },
   '--join <host:port>': {
-    help: 'Like --member, but never create a cluster without that instance; wait for it',
+    help: 'Like --member, but create a cluster only once that instance is running, with or without --expect',
     parse: values.memberAddresses,
   },
   '--advertise <host[:port]>': {

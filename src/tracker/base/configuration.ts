@@ -27,6 +27,8 @@ export interface Configuration {
 export interface MemberSettings extends Required<LogChoices> {
   /** How many instances must be present to found a cluster if none is found: 1 to 7. */
   readonly expect: number;
+  /** False if the instance must wait for a cluster that another instance founds. Ignored with `etcd`. */
+  readonly mayFound: boolean;
   /** Applies while this instance is the master. With `etcd`, `all` is refused. */
   readonly commit: CommitRule;
   /** Undefined if the instances keep the log themselves. */
@@ -100,6 +102,7 @@ export const DEFAULTS = {
   member: {
     launch: undefined,
     expect: 1,
+    mayFound: true,
     commit: 'majority',
     etcd: undefined,
     electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS,

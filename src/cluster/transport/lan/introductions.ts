@@ -12,6 +12,8 @@ export interface MemberAddress {
   readonly port: number;
   /** True if this instance is meant to join the cluster there. See `MemberTransport.isWaitingToJoin`. */
   readonly isToJoin?: boolean;
+  /** The option that gave the address, for messages. Default: `--member`. */
+  readonly option?: string;
 }
 
 export interface IntroductionsHost {
@@ -77,8 +79,8 @@ export class Introductions {
   constructor(host: IntroductionsHost, given: readonly MemberAddress[], resolve?: Resolve) {
     this.#host = host;
     const warn = (message: string) => this.#host.warn(message);
-    this.#given = given.map(({ host, port, isToJoin = false }) => {
-      const name = new WatchedName({ host, option: isToJoin ? '--join' : '--member', warn, resolve });
+    this.#given = given.map(({ host, port, isToJoin = false, option = '--member' }) => {
+      const name = new WatchedName({ host, option, warn, resolve });
       return { host, port, isToJoin, name, addresses: [], reportAt: undefined };
     });
     this.#self = incarnationKey(host.self);

@@ -70,6 +70,8 @@ export interface GenesisOptions {
   readonly stored: GenesisStored;
   /** The number of founders. */
   readonly expect: number;
+  /** False if this member only endorses the records of others. Default: true. */
+  readonly mayPropose?: boolean;
   /** Monotonic, ms. */
   readonly now: number;
   /** Returns a new UUID for every attempt. */
@@ -78,8 +80,8 @@ export interface GenesisOptions {
 
 /** First listen this long for an existing cluster. */
 const LISTEN_MS = 300;
-/** An instance that expects only itself leaves the founding to others in sight for this long. */
-const ALONE_MS = 1_500;
+/** An instance leaves the founding to each lower ID in sight for this long. They may expect more, or may never propose. */
+const YIELD_MS = 1_500;
 /** An instance that was not seen for this long no longer counts. */
 const SIGHT_MS = 1_000;
 const ASK_MS = 100;
@@ -93,7 +95,7 @@ const MOST_SIGHTED = 64;
 /**
  * Founds a cluster, without I/O: N instances with empty disks endorse one record.
  *
- * The visible instance with the lowest ID proposes. A member endorses one record at a time, and stores that before it replies.
+ * The visible instance with the lowest ID proposes, or the next one if it does not. A member endorses one record at a time, and stores that before it replies.
  * Only the proposer forms the cluster, and only when all N have endorsed the record. Only the proposer may drop the record. It
  * stores that before it tells anyone, and never forms the cluster then. So among fewer than 2 N instances, two records cannot
  * both succeed.
@@ -111,7 +113,7 @@ export class Genesis {
   /** Members that endorsed this member's record, in this run. */
   private readonly endorsers = new Set<MemberId>();
   /** Since when another instance in sight should propose; null if this one should. */
-  private firstSince: number | null = null;
+  private yieldsSince: number | null = null;
   private attemptEndsAt = 0;
   private askAt: number;
   private proposerHeardAt: number;
@@ -174,18 +176,23 @@ export class Genesis {
   }
 
   private propose(): void {
-    const { self, expect, newCluster } = this.options;
+    const { self, expect, mayPropose = true, newCluster } = this.options;
+    if (!mayPropose) return;
     for (const [id, at] of this.sightedAt) if (this.now > at + SIGHT_MS) this.sightedAt.delete(id);
     const inSight = [self, ...this.sightedAt.keys()].sort();
-    if (this.now < this.listenUntil || inSight.length < expect) return;
-    if (inSight[0] === self) this.firstSince = null;
+    if (this.now < this.listenUntil || inSight.length < expect) {
+      this.yieldsSince = null;
+      return;
+    }
+    const lowerIds = inSight.indexOf(self);
+    if (lowerIds === 0) this.yieldsSince = null;
     else {
-      this.firstSince ??= this.now;
-      // Whoever expects only itself need not wait forever for others that may expect more.
-      if (expect > 1 || this.now < this.firstSince + ALONE_MS) return;
+      this.yieldsSince ??= this.now;
+      if (this.now < this.yieldsSince + lowerIds * YIELD_MS) return;
     }
     const attempt = this.stored.attempt + 1;
-    const members = expect === 1 ? [self] : inSight.slice(0, expect);
+    const others = inSight.filter((id) => id !== self);
+    const members = [self, ...others].slice(0, expect).sort();
     const record = { cluster: newCluster(), proposer: self, attempt, members };
     this.persist({ attempt, endorsed: record, formed: false }, () => {
       this.endorsers.clear();
@@ -275,6 +282,7 @@ export class Genesis {
 
   private persist(stored: GenesisStored, then: () => void): void {
     this.stored = stored;
+    this.yieldsSince = null;
     this.afterPersist = then;
     this.effects.push({ type: 'persist', stored });
   }

@@ -27,9 +27,12 @@ export interface FoundingOptions {
   readonly disk: RaftDisk;
   readonly transport: MemberTransport;
   readonly expect: number;
+  readonly mayFound: boolean;
   readonly now: () => number;
   /** Returns true if this program is known to be new enough for the peer's cluster. */
   readonly mayJoin: (peer: Peer) => boolean;
+  /** Called when this instance has become one of the founders of a new cluster. */
+  readonly onFounded: () => void;
   /**
    * Called when the disk belongs to a cluster. The cluster's log begins with that membership (as `formatMembership` writes it).
    */
@@ -58,6 +61,7 @@ export class Founding {
       self: options.transport.self.member,
       stored: readFounding(content).genesis,
       expect: options.expect,
+      mayPropose: options.mayFound,
       now: options.now(),
       newCluster: () => newClusterId(),
     });
@@ -101,7 +105,7 @@ export class Founding {
   }
 
   #perform(effect: GenesisEffect): void {
-    const { disk, transport, onRenewed } = this.#options;
+    const { disk, transport, onFounded, onRenewed } = this.#options;
     switch (effect.type) {
       case 'send':
         transport.send(effect.message.to, KIND_GENESIS, encodeGenesisMessage(effect.message));
@@ -110,6 +114,7 @@ export class Founding {
         this.#save({ genesis: effect.stored, cluster: null }, undefined, () => this.#step({ type: 'persisted' }));
         return;
       case 'formed':
+        onFounded();
         this.#belong(effect.record.cluster, formatMembership(genesisMembership(effect.record)), {
           attempt: effect.record.attempt,
           endorsed: effect.record,

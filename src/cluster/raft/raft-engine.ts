@@ -19,6 +19,7 @@ import { MemberWatch } from '../engine/member-watch.ts';
 import { MAX_MESSAGES_QUEUED_BYTES } from '../engine/message-flow.ts';
 import { KIND_CLIENT, kindOf } from '../engine/message-kinds.ts';
 import type { SnapshotFiles } from '../engine/snapshot-files.ts';
+import { logFounding } from '../founding-notice.ts';
 import { type ClusterStatus, LogFailedError, type MemberId } from '../replicated-log.ts';
 import type { LogEntry } from '../storage/log-entry.ts';
 import type { Identity } from '../storage/log-store.ts';
@@ -162,7 +163,9 @@ export class RaftEngine implements LogEngine {
       disk,
       transport,
       expect,
+      mayFound: options.mayFound ?? true,
       now,
+      onFounded: () => logFounding(options.logger, options.cluster),
       mayJoin: (peer) => this.#levels.of(peer, now()) !== undefined && !this.#levels.isTooNew(peer),
       onCluster: (cluster, membership) => this.#begin(cluster, parseMembership(membership)),
       onRenewed: () =>

@@ -8,6 +8,8 @@ import { MOST_FOUNDERS } from './genesis-codec.ts';
 export interface RaftLogOptions extends LogOptions {
   /** If no formed cluster is in reach, this many instances found one: 1 to 7. */
   readonly expect: number;
+  /** False if this instance never proposes a new cluster. It still endorses the proposal of another one. Default: true. */
+  readonly mayFound?: boolean;
   /** Applies while this instance is the master. Default: `majority`. */
   readonly commit?: CommitRule | undefined;
 }

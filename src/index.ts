@@ -80,6 +80,8 @@ export interface TrackerOptions {
 export interface RunningTracker extends Address, AsyncDisposable {
   /** Of its pages, such as `http://127.0.0.1:6969/`. Below it are `announce`, `scrape` and `api/v1/`. */
   readonly url: string;
+  /** For changes through its API: send it as `Authorization: Bearer TOKEN`. */
+  readonly adminToken: string;
   /** Stops it and deletes its data. May be called more than once. */
   close(): Promise<void>;
 }

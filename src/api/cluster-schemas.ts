@@ -24,6 +24,32 @@ export const IdentitySchema = z
   .meta({ id: 'Identity' });
 export type Identity = z.infer<typeof IdentitySchema>;
 
+/** Each includes those before it. */
+export const RIGHTS = ['stranger', 'viewer', 'named-viewer', 'administrator'] as const;
+export type Rights = (typeof RIGHTS)[number];
+
+export const CallerSchema = z
+  .object({
+    rights: z.enum(RIGHTS).meta({
+      description:
+        'A viewer may read, a named viewer also the addresses of peers. An administrator may read and change everything',
+    }),
+    runFile: z.string().nullable().meta({
+      description: "Where the commands of the instance's own user find a token; null for clients on other machines",
+    }),
+  })
+  .meta({ id: 'Caller' });
+export type CallerReply = z.infer<typeof CallerSchema>;
+
+const AccessConflictSchema = z.object({
+  rule: z.string().meta({
+    description:
+      'reading: --viewer or the viewer token differs. admin: the admin token differs. release: these members are too old to share their rules',
+  }),
+  groups: z.array(z.array(z.string())).meta({ description: 'IDs of members. Those in one group have the same rule' }),
+});
+export type AccessConflict = z.infer<typeof AccessConflictSchema>;
+
 export const RoleSchema = z.enum(['master', 'slave', 'candidate', 'learner']);
 
 const CommitRuleSchema = z.enum(['majority', 'all']);
@@ -37,10 +63,9 @@ export const MemberSchema = z
     memberPort: hostPort
       .default(0)
       .meta({ description: 'TCP port for the other members; 0 if it is unknown, or a broker connects them' }),
-    launch: LaunchSchema.nullable().default(null).meta({
-      description:
-        'How it was last started. Null for releases before 0.6.0, and for clients on the internet that are neither viewers nor members',
-    }),
+    launch: LaunchSchema.nullable()
+      .default(null)
+      .meta({ description: 'How it was last started. Null for releases before 0.6.0' }),
     role: RoleSchema.meta({
       description:
         'The master answers clients, slaves can replace it, a candidate is running for master, a learner is still copying the data or waits to replace a voter',
@@ -166,6 +191,9 @@ export const ClusterSchema = z
       description:
         'Number of instances that must still start before they form a cluster with this one; 0 if there is a cluster',
     }),
+    accessConflicts: z.array(AccessConflictSchema).optional().meta({
+      description: "Where the members' rules of access differ. Missing in release 0.8.0",
+    }),
     https: HttpsSchema.optional().meta({
       description: 'HTTPS at the instance that answered; missing if it has no certificate',
     }),
@@ -218,10 +246,8 @@ export const SettingsSchema = z
       learners: z.int().positive(),
     }),
     joinCommand: z.string().meta({ description: 'Command that starts another instance and joins it to the cluster' }),
-    mayWrite: z
-      .boolean()
-      .meta({ description: 'Whether this client may make changes, because it is on this machine or sent the token' }),
-    tokenSet: z.boolean().meta({ description: 'Whether the instance has an admin token' }),
+    mayWrite: z.boolean().meta({ description: 'Whether this client may make changes, because it sent an admin token' }),
+    tokenSet: z.boolean().meta({ description: 'Whether the instance accepts a token of --admin-token-file' }),
     peerPages: z.string().nullable().meta({
       description:
         'URL of the pages of a peer on this machine; null if there is none, and always for clients on other machines',

@@ -46,14 +46,11 @@ export class EventStreams {
     response.once('close', () => this.#open.delete(response));
   }
 
-  /**
-   * Sends text to all streams. Disconnects clients that have too much unread.
-   * @param text the same for all, or a function that returns it for each stream
-   */
-  send(text: string | ((response: ServerResponse) => string)): void {
+  /** Sends text to all streams. Disconnects clients that have too much unread. */
+  send(text: string): void {
     for (const response of this.#open.keys()) {
       if (response.writableLength > this.#maxUnreadBytes) response.destroy();
-      else response.write(typeof text === 'string' ? text : text(response));
+      else response.write(text);
     }
   }
 

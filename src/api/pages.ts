@@ -6,13 +6,8 @@ import type { FastifyInstance, FastifyPluginAsync, FastifyReply } from 'fastify'
 export interface PagesOptions {
   /** `index.html` for the cluster pages, `peer.html` for the peer pages. */
   readonly entry: 'index.html' | 'peer.html';
-  /**
-   * Returns the other origins that the pages may connect to, such as `http://192.0.2.7:6969`. Called each time a page loads.
-   * Origins with an IPv6 address are skipped, because a content security policy cannot name them.
-   */
-  readonly connectOrigins?: () => readonly string[];
   /** Folder with the built pages, for tests. */
-  readonly root?: string;
+  readonly root?: string | undefined;
 }
 
 /** Where `npm run build:web` puts the pages: next to the compiled program in a package, in dist/ in a checkout. */
@@ -20,14 +15,13 @@ const ROOTS = [join(import.meta.dirname, '../web'), join(import.meta.dirname, '.
 /** Files here have a hash of their content in the name, so browsers may cache them for ever. */
 const ASSETS = '/assets/';
 const YEAR_SECONDS = 365 * 24 * 60 * 60;
-const ORIGIN = /^http:\/\/[a-z0-9.-]+(:\d+)?$/i;
 
 /**
  * Serves the pages at every path without a route of its own: the file with that name if there is one, otherwise the entry page,
  * whose scripts show the right view. Requests that do not accept HTML, and all paths below /api/, get 404 instead.
  */
 export function pages(options: PagesOptions): FastifyPluginAsync {
-  const { entry, connectOrigins = () => [] } = options;
+  const { entry } = options;
   const root = options.root ?? ROOTS.find((each) => existsSync(join(each, entry))) ?? ROOTS.at(-1)!;
   return async (app: FastifyInstance) => {
     await app.register(fastifyStatic, {
@@ -51,7 +45,7 @@ export function pages(options: PagesOptions): FastifyPluginAsync {
       if (!wantsPage) return reply.callNotFound();
       reply.header('cache-control', 'no-cache');
       if (!existsSync(join(root, entry))) return sendNotBuilt(reply);
-      reply.header('content-security-policy', contentSecurityPolicy(connectOrigins()));
+      reply.header('content-security-policy', contentSecurityPolicy(entry));
       reply.header('referrer-policy', 'no-referrer');
       return reply.sendFile(entry);
     });
@@ -63,15 +57,16 @@ export function pages(options: PagesOptions): FastifyPluginAsync {
   }
 }
 
-function contentSecurityPolicy(origins: readonly string[]): string {
-  const connect = ["'self'", ...origins.filter((origin) => ORIGIN.test(origin))];
+function contentSecurityPolicy(entry: PagesOptions['entry']): string {
+  // The cluster pages switch to other instances. Strangers get the same page, so the policy must not list their addresses.
+  const connect = entry === 'index.html' ? '*' : "'self'";
   return [
     "default-src 'none'",
     "script-src 'self'",
     "style-src 'self'",
     "img-src 'self' data:",
     "media-src 'self'",
-    `connect-src ${connect.join(' ')}`,
+    `connect-src ${connect}`,
     "base-uri 'none'",
     "form-action 'none'",
     "frame-ancestors 'none'",

@@ -56,6 +56,12 @@ export function formatContentQuery(content: ContentQuery): string {
   return fields.length === 0 ? '' : `?${fields.join('&')}`;
 }
 
+/** Returns the query of an HTTP announce without the content's name. */
+export function withoutContentName(query: string): string {
+  const fields = query.split('&');
+  return fields.filter((field) => !field.startsWith(NAME_KEY)).join('&');
+}
+
 /**
  * Decodes a percent-encoded name. Returns undefined unless it is 1 to 255 bytes of valid UTF-8 without control characters (C0,
  * DEL, C1).

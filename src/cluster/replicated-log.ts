@@ -90,6 +90,11 @@ export interface MemberStatus {
    * 0.6.0.
    */
   readonly launch?: string | undefined;
+  /**
+   * Whom it lets read and change, in a format that only the layers above know. Clients must not see it. Undefined for release 0.8.0,
+   * and until this instance has heard it.
+   */
+  readonly rules?: string | undefined;
   readonly role: Role;
   readonly voter: boolean;
   readonly alive: boolean;

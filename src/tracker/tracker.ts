@@ -99,6 +99,10 @@ export interface Tracker {
   removeMember(member: string): Promise<void>;
   /** Changes the limits per client address. */
   limitSources(limits: SourceLimits): Promise<void>;
+  /** Tells the other members whom this instance lets read and change; see `MemberStatus.rules`. */
+  shareRules(rules: string): void;
+  /** Lets announces from these addresses and networks name contents, like those from the local network. */
+  allowNames(networks: readonly string[]): void;
   /**
    * Answers `GET /announce` or `/scrape` for the general HTTP server.
    * @param isWaiting tells whether the client is still connected. It is called only if an announce was delayed

@@ -56,6 +56,7 @@ export function otherMember(told: Partial<MemberStatus> = {}): MemberStatus {
     appliedIndex: 0n,
     lag: 0n,
     stateHash: '',
+    rules: JSON.stringify({ operator: '', isPrivate: false }),
     ...told,
   };
 }
@@ -96,6 +97,9 @@ export class MemoryTracker implements Tracker {
   readonly #lists: Record<AdmissionList, Set<string>> = { allow: new Set(), deny: new Set() };
   /** The other members of the cluster. */
   others: MemberStatus[] = [];
+  /** What the API has passed to `shareRules` and `allowNames`. */
+  rules: string | undefined;
+  namers: readonly string[] = [];
   memberMessagesRefused = 0;
   readonly answerLatency = new Float64Array(LATENCY_BUCKETS);
   readonly commitLatency = new Float64Array(LATENCY_BUCKETS);
@@ -141,6 +145,14 @@ export class MemoryTracker implements Tracker {
   }
 
   async limitSources(): Promise<void> {}
+
+  shareRules(rules: string): void {
+    this.rules = rules;
+  }
+
+  allowNames(networks: readonly string[]): void {
+    this.namers = networks;
+  }
 
   async dump(format: DumpFormat): Promise<Gzipped> {
     const { contents } = await this.contents({ limit: this.#contents.size + 1 });
@@ -207,6 +219,7 @@ export class MemoryTracker implements Tracker {
           appliedIndex: this.#index,
           lag: 0n,
           stateHash: '',
+          rules: this.rules,
         },
         ...this.others,
       ],

@@ -1,7 +1,25 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { FastifyRequest } from 'fastify';
 import { unmapped } from '../../net/address.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
+
+/** Headers that proxies add. A proxy connects for others, whichever user runs it. */
+const PROXY_HEADERS = [
+  'forwarded',
+  'via',
+  'x-forwarded-for',
+  'x-forwarded-host',
+  'x-forwarded-proto',
+  'x-real-ip',
+  'x-client-ip',
+  'true-client-ip',
+  'cf-connecting-ip',
+];
+
+export function hasProxyHeaders(headers: IncomingHttpHeaders): boolean {
+  return PROXY_HEADERS.some((name) => name in headers);
+}
 
 /** Connections that a proxy opened for a client. */
 const proxied = new WeakSet<object>();
@@ -20,16 +38,9 @@ export function isProxied(socket: object): boolean {
 /** Returns the address of the client that sent a request, behind trusted proxies. Limits count requests by it. */
 export type AddressOf = (request: FastifyRequest) => string;
 
-/** Does the same, but returns undefined if a proxy does not say for whom a request is. Decide by this who is allowed something. */
-export type ClientOf = (request: FastifyRequest) => string | undefined;
-
-export function clientBehind(proxies: TrustedProxies): ClientOf {
-  return (request) => proxies.clientOf(senderOf(request), request.headers);
-}
-
 /** Requests of a proxy that does not say for whom they are count as its own. */
-export function addressBehind(clientOf: ClientOf): AddressOf {
-  return (request) => clientOf(request) ?? senderOf(request);
+export function addressBehind(proxies: TrustedProxies): AddressOf {
+  return (request) => proxies.clientOf(senderOf(request), request.headers) ?? senderOf(request);
 }
 
 /** Returns the address at the other end of the connection, or the one that the PROXY protocol named. */

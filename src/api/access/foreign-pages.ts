@@ -8,24 +8,18 @@ const OWN_SITES = new Set(['same-origin', 'none']);
 
 /**
  * Refuses requests that a browser makes on behalf of a page of another site.
- * @param isFriend returns whether pages of this origin are allowed anyway
  * @throws {ApiError} FORBIDDEN
  */
-export function refuseForeignPages(
-  { headers }: FastifyRequest,
-  isFriend: (origin: string) => boolean = () => false,
-): void {
-  if (isForeign(headers) && !(headers.origin !== undefined && isFriend(headers.origin))) {
-    throw new ApiError(403, 'FORBIDDEN', 'pages of other sites are not allowed to do this');
-  }
+export function refuseForeignPages({ headers }: FastifyRequest): void {
+  if (isForeign(headers)) throw new ApiError(403, 'FORBIDDEN', 'pages of other sites are not allowed to do this');
 }
 
 /**
  * Does the same for event streams. Browsers send Sec-Fetch-Site only to servers on the same machine or with HTTPS. For other
  * servers the Accept header at least shows whether the page wants events or, for example, an image.
  */
-export function refuseForeignListeners(request: FastifyRequest, isFriend?: (origin: string) => boolean): void {
-  refuseForeignPages(request, isFriend);
+export function refuseForeignListeners(request: FastifyRequest): void {
+  refuseForeignPages(request);
   const { headers } = request;
   if (headers['sec-fetch-site'] === undefined && isBrowser(headers) && !headers.accept?.includes('text/event-stream')) {
     throw new ApiError(403, 'FORBIDDEN', 'this address sends events; request it with Accept: text/event-stream');

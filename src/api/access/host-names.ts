@@ -35,23 +35,22 @@ export class HostNames {
    */
   isKnown(header: string | undefined): boolean {
     if (header === undefined) return true;
-    const host = parseHost(header);
-    return host !== undefined && (isIP(host.name) !== 0 || this.#isOwn(host.name));
+    return isIP(parseHost(header)?.name ?? '') !== 0 || this.isThisMachine(header);
   }
 
-  /** Returns whether the header names this machine. */
+  /** Returns whether the header has a name of this machine, or one that the operator allows. */
   isThisMachine(header: string | undefined): boolean {
-    const host = parseHost(header);
-    return host !== undefined && this.#isOwn(host.name);
+    return this.isOwn(header) || this.#allowed.has(parseHost(header)?.name ?? '');
   }
 
-  #isOwn(name: string): boolean {
+  /** Does the same without the names that the operator allows, which may be those of a proxy. */
+  isOwn(header: string | undefined): boolean {
+    const name = parseHost(header)?.name ?? '';
     return (
       name === 'localhost' ||
       name.endsWith('.localhost') ||
       isLoopback(name) ||
       this.#own.has(name) ||
-      this.#allowed.has(name) ||
       this.#addresses().some((address) => unmapped(address) === name)
     );
   }

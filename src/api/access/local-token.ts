@@ -1,21 +1,14 @@
-import { randomBytes } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemShowsOwners } from '../../net/tcp/connection-owner.ts';
 
-/** Folder in which the servers of a user leave tokens for the user's other programs. */
+/** Folder in which peers leave their tokens, and instances their addresses, for the other programs of their user. */
 const FOLDER = join(tmpdir(), `swarmkeeper-${process.geteuid?.() ?? 'user'}`);
-const TOKEN_BYTES = 32;
 const OTHERS = 0o077;
 
-/** Creates a token for one run of a server. Only the user who runs the server can read it, so it proves who sends a request. */
-export function newToken(): string {
-  return randomBytes(TOKEN_BYTES).toString('base64url');
-}
-
 /**
- * Stores the token of a server for other programs of this user.
+ * Stores the token of a peer for other programs of this user.
  * @param hosts addresses on which the server listens
  * @returns a function that deletes the token
  */
@@ -29,7 +22,7 @@ export function publishToken(token: string, hosts: readonly string[], port: numb
       writeFileSync(file, token, { mode: 0o600, flag: 'wx' });
     }
   } catch {
-    // Without the file, commands need the admin token, and pages must be opened at the address that the server prints.
+    // Without the file, pages must be opened at the address that the server prints.
   }
   return () => {
     if (readToken(hosts[0], port) === token) for (const file of files) rmSync(file, { force: true });
@@ -37,7 +30,7 @@ export function publishToken(token: string, hosts: readonly string[], port: numb
 }
 
 /** Reads the token of this user's server at exactly this address. While that server runs, no other can listen there. */
-export function readToken(host: string, port: number): string | undefined {
+function readToken(host: string, port: number): string | undefined {
   try {
     return isPrivate() ? readFileSync(fileOf(host, port), 'utf8') : undefined;
   } catch {
@@ -51,7 +44,7 @@ export function readToken(host: string, port: number): string | undefined {
  * @returns a function that deletes the note
  */
 export function noteInstance(group: string, host: string, port: number): () => void {
-  return publishToken(newToken(), [`${group}@${host}`], port);
+  return publishToken('', [`${group}@${host}`], port);
 }
 
 /** Returns where instances of this user with that group listen, or listened when they were killed. */
@@ -69,7 +62,7 @@ export function notedInstances(group: string): { host: string; port: number }[] 
 }
 
 /**
- * Returns the URL at which this user opens the pages of a server. If the system does not reveal which user owns a connection, the
+ * Returns the URL at which this user opens the pages of a peer. If the system does not reveal which user owns a connection, the
  * URL contains the token, in the fragment, which browsers do not send.
  * @param url of the home page
  */

@@ -2,9 +2,9 @@ import type { FastifyRequest } from 'fastify';
 import { systemShowsOwners } from '../../net/tcp/connection-owner.ts';
 import { isBrowser, refuseForeignPages } from '../access/foreign-pages.ts';
 import { type HostNames, unknownHost } from '../access/host-names.ts';
-import { isFromOwnUser, isFromThisMachine } from '../access/local-user.ts';
-import type { TokenCheck } from '../access/token-check.ts';
+import { digestOf, tokenOf } from '../access/tokens.ts';
 import { ApiError } from '../api-errors.ts';
+import { isFromOwnUser, isFromThisMachine } from './local-user.ts';
 import { isRemote } from './remote/remote-listener.ts';
 import type { Sessions } from './remote/sessions.ts';
 
@@ -16,11 +16,13 @@ import type { Sessions } from './remote/sessions.ts';
  */
 export function peerAccess(
   hosts: HostNames,
-  tokens: TokenCheck,
+  token: string | undefined,
   sessions: Sessions,
 ): (request: FastifyRequest) => Promise<void> {
+  const digest = token === undefined ? undefined : digestOf(token);
   return async (request) => {
-    if ((await tokens.verdict(request)) === 'right') return;
+    const presented = tokenOf(request);
+    if (presented !== undefined && digestOf(presented) === digest) return;
     if (isRemote(request)) {
       refuseForeignPages(request);
       if (!sessions.has(request)) throw new ApiError(401, 'SIGN_IN', 'sign in with the password of this peer');

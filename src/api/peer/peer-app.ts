@@ -4,7 +4,6 @@ import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { senderOf } from '../access/client-address.ts';
 import { HostNames } from '../access/host-names.ts';
 import { limitRequests } from '../access/request-limits.ts';
-import { TokenCheck } from '../access/token-check.ts';
 import { sendNotFound } from '../api-errors.ts';
 import { createApp } from '../create-app.ts';
 import { lazyPages } from '../lazy-pages.ts';
@@ -71,7 +70,7 @@ export async function buildPeerApp(
   const app = createApp(logger, { translate: withStatus });
   app.setNotFoundHandler(sendNotFound);
   const sessions = new Sessions();
-  const mayUse = peerAccess(new HostNames(() => [host], allowHosts), new TokenCheck({ local: token }), sessions);
+  const mayUse = peerAccess(new HostNames(() => [host], allowHosts), token, sessions);
   const countRequest = limitRequests(senderOf);
   app.addHook('onRequest', async (request, reply) => {
     if (isRemote(request)) countRequest(request, reply);

@@ -1,9 +1,6 @@
-import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { Tracker } from '../../tracker/tracker.ts';
-import type { ReadAccess } from '../access/read-access.ts';
-import { WRITE_SECURITY } from '../access/write-access.ts';
 import {
   AdmissionListChangeSchema,
   AdmissionModeChangeSchema,
@@ -16,17 +13,11 @@ import {
 const CHANGE_REPLIES = {
   204: z.void().meta({ description: 'The change is durable' }),
   400: ErrorSchema,
-  401: ErrorSchema,
-  403: ErrorSchema,
   409: ErrorSchema,
   503: ErrorSchema,
 };
 
-export function admissionRoutes(
-  tracker: Tracker,
-  readers: ReadAccess,
-  mayWrite: (request: FastifyRequest) => Promise<void>,
-): FastifyPluginAsyncZod {
+export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'GET',
@@ -41,8 +32,6 @@ export function admissionRoutes(
       handler: async (request) => {
         const { list, after, limit } = request.query;
         const page = await tracker.admission(after === undefined ? { list, limit } : { list, after, limit });
-        // The tracker may have turned out to be private meanwhile.
-        await readers.check(request);
         return { ...page, sha1s: [...page.sha1s] };
       },
     });
@@ -50,13 +39,10 @@ export function admissionRoutes(
     app.route({
       method: 'PUT',
       url: '/api/v1/admission/mode',
-      // Checked before the body is read, so that refused clients cannot upload one.
-      onRequest: mayWrite,
       schema: {
         operationId: 'setAdmissionMode',
         tags: ['admission'],
         summary: 'Admit all contents, only those on the allow-list, or all except those on the deny-list',
-        security: WRITE_SECURITY,
         body: AdmissionModeChangeSchema,
         response: CHANGE_REPLIES,
       },
@@ -69,12 +55,10 @@ export function admissionRoutes(
     app.route({
       method: 'POST',
       url: '/api/v1/admission/:list',
-      onRequest: mayWrite,
       schema: {
         operationId: 'addToAdmissionList',
         tags: ['admission'],
         summary: 'Add contents to the allow-list or the deny-list',
-        security: WRITE_SECURITY,
         params: ListParamsSchema,
         body: AdmissionListChangeSchema,
         response: CHANGE_REPLIES,
@@ -88,12 +72,10 @@ export function admissionRoutes(
     app.route({
       method: 'DELETE',
       url: '/api/v1/admission/:list',
-      onRequest: mayWrite,
       schema: {
         operationId: 'removeFromAdmissionList',
         tags: ['admission'],
         summary: 'Remove contents from the allow-list or the deny-list',
-        security: WRITE_SECURITY,
         params: ListParamsSchema,
         body: AdmissionListChangeSchema,
         response: CHANGE_REPLIES,

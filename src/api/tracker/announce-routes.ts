@@ -5,6 +5,7 @@ import type { FastifyPluginAsync } from 'fastify';
 import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import { DOUBT_MS, isKeptStop } from '../../tracker/answering/late-announces.ts';
+import { announcerOf } from '../../tracker/front-ends/http/proxied-requests.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { AnnounceQueues } from '../access/announce-queues.ts';
 import { senderOf } from '../access/client-address.ts';
@@ -36,14 +37,15 @@ export function announceRoutes(
           if (path === '/announce' && isBrowser(request.headers)) {
             throw new ApiError(403, 'FORBIDDEN', 'this address is for BitTorrent clients, not for browsers');
           }
-          const query = rawQuery(request.raw.url ?? '');
-          if (path === '/scrape' && query === '' && fullScrapes !== undefined && !tracker.isPrivate) {
+          const asked = rawQuery(request.raw.url ?? '');
+          if (path === '/scrape' && asked === '' && fullScrapes !== undefined && !tracker.isPrivate) {
             return fullScrapes.send(request, reply, { format: 'scrape' });
           }
-          const client = proxies.announcerOf(senderOf(request), request.headers, request.raw.httpVersion);
-          if (client === undefined) {
+          const announcer = announcerOf(asked, senderOf(request), request.raw, proxies);
+          if (announcer === undefined) {
             throw new ApiError(400, 'UNKNOWN_CLIENT', 'the reverse proxy does not say clearly who sent this request');
           }
+          const { client, query } = announcer;
           const { socket } = request.raw;
           const queuedAt = performance.now();
           const { status, body } = await queues.run(sourceOf(client), async () => {

@@ -1,31 +1,22 @@
-import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { Tracker } from '../../tracker/tracker.ts';
-import { WRITE_SECURITY } from '../access/write-access.ts';
 import { ErrorSchema } from '../schemas.ts';
 
-/** `GET /api/v1/backup`. A backup contains the addresses of all peers, so it requires the same rights as a change. */
-export function backupRoute(
-  tracker: Tracker,
-  mayWrite: (request: FastifyRequest) => Promise<void>,
-): FastifyPluginAsyncZod {
+/** `GET /api/v1/backup`. */
+export function backupRoute(tracker: Tracker): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'GET',
       url: '/api/v1/backup',
-      onRequest: mayWrite,
       schema: {
         operationId: 'getBackup',
         tags: ['cluster'],
         summary: 'Download a backup of all data of the cluster; works at any instance',
-        security: WRITE_SECURITY,
         response: {
           200: z
             .any()
             .meta({ description: 'The file for `swarmkeeper restore`. It is damaged if its last bytes are missing' }),
-          401: ErrorSchema,
-          403: ErrorSchema,
           503: ErrorSchema,
         },
       },

@@ -2,6 +2,7 @@ import type { ClusterStatus } from '../../cluster/replicated-log.ts';
 import { parseLaunch } from '../parse-launch.ts';
 import { safeNumber } from '../safe-number.ts';
 import type { Cluster, Member } from '../schemas.ts';
+import { accessConflicts } from './access/member-rules.ts';
 
 /**
  * Converts the cluster's status to the JSON of the API.
@@ -23,7 +24,8 @@ export function clusterJson(status: ClusterStatus, masterSince: number | null = 
     commit: ruleOf(status.master) ?? ruleOf(status.self) ?? 'majority',
     tooOld: [...(status.tooOld ?? [])],
     awaited: status.awaited ?? 0,
-    members: status.members.map(({ connectionNumber: _number, term: _term, ...member }) => ({
+    accessConflicts: accessConflicts(status),
+    members: status.members.map(({ connectionNumber: _number, term: _term, rules: _rules, ...member }) => ({
       ...member,
       memberPort: member.memberPort ?? 0,
       launch: parseLaunch(member.launch),
@@ -42,9 +44,4 @@ export function clusterJson(status: ClusterStatus, masterSince: number | null = 
 function unsteadyJson({ unsteady = [] }: ClusterStatus, member: string): Pick<Member, 'unsteady'> {
   const voter = unsteady.find(({ id }) => id === member);
   return voter === undefined ? {} : { unsteady: { cause: voter.cause, holdMs: voter.holdMs } };
-}
-
-/** Returns the cluster for a client that must not learn the paths and options on its machines. */
-export function withoutLaunches(cluster: Cluster): Cluster {
-  return { ...cluster, members: cluster.members.map((member) => ({ ...member, launch: null })) };
 }

@@ -1,33 +1,21 @@
-import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import type { Tracker } from '../../tracker/tracker.ts';
-import { WRITE_SECURITY } from '../access/write-access.ts';
 import { ClusterSchema, ErrorSchema, MemberParamsSchema } from '../schemas.ts';
-import { withoutLaunches } from './cluster-json.ts';
 import type { InstanceEvents } from './instance-events.ts';
 
-export function clusterRoutes(
-  tracker: Tracker,
-  events: InstanceEvents,
-  mayWrite: (request: FastifyRequest) => Promise<void>,
-  isInsider: (request: FastifyRequest) => Promise<boolean>,
-): FastifyPluginAsyncZod {
+export function clusterRoutes(tracker: Tracker, events: InstanceEvents): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'DELETE',
       url: '/api/v1/cluster/members/:id',
-      onRequest: mayWrite,
       schema: {
         operationId: 'removeMember',
         tags: ['cluster'],
         summary: 'Remove a dead or stopped member from the cluster; works at any instance',
-        security: WRITE_SECURITY,
         params: MemberParamsSchema,
         response: {
           200: ClusterSchema.meta({ description: 'The member was removed. The cluster as this instance sees it now' }),
           400: ErrorSchema,
-          401: ErrorSchema,
-          403: ErrorSchema,
           404: ErrorSchema,
           409: ErrorSchema,
           503: ErrorSchema,
@@ -48,24 +36,20 @@ export function clusterRoutes(
         summary: 'Get the cluster as this instance sees it',
         response: { 200: ClusterSchema },
       },
-      handler: async (request) => ((await isInsider(request)) ? events.cluster() : withoutLaunches(events.cluster())),
+      handler: async () => events.cluster(),
     });
 
     app.route({
       method: 'POST',
       url: '/api/v1/cluster/step-down',
-      onRequest: mayWrite,
       schema: {
         operationId: 'stepDown',
         tags: ['cluster'],
         summary: 'Make the master hand over to another instance; works at any instance',
-        security: WRITE_SECURITY,
         response: {
           200: ClusterSchema.meta({
             description: 'The master has handed over. The cluster as this instance sees it now',
           }),
-          401: ErrorSchema,
-          403: ErrorSchema,
           409: ErrorSchema,
           503: ErrorSchema,
         },

@@ -1,7 +1,6 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import type { z } from 'zod';
 import type { Tracker } from '../../tracker/tracker.ts';
-import type { ReadAccess } from '../access/read-access.ts';
 import { ApiError } from '../api-errors.ts';
 import { safeNumber } from '../safe-number.ts';
 import {
@@ -13,8 +12,9 @@ import {
   Sha1ParamsSchema,
   Sha1Schema,
 } from '../schemas.ts';
+import type { Guard } from './access/guard.ts';
 
-export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPluginAsyncZod {
+export function contentsRoutes(tracker: Tracker, guard: Guard): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'GET',
@@ -36,8 +36,7 @@ export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPl
           );
         }
         const { contents, appliedIndex, ...rest } = await tracker.contents({ ...query, after: cursorOf(query) });
-        // The tracker may have turned out to be private meanwhile.
-        await readers.check(request);
+        guard.check(request);
         return { contents: [...contents], ...rest, appliedIndex: safeNumber(appliedIndex) };
       },
     });
@@ -48,7 +47,7 @@ export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPl
       schema: {
         operationId: 'getContent',
         tags: ['contents'],
-        summary: 'Get one content and its peers; strangers get only their number',
+        summary: 'Get one content and its peers. Only named viewers and administrators get their addresses',
         params: Sha1ParamsSchema,
         querystring: PeersQuerySchema,
         response: { 200: ContentDetailSchema, 400: ErrorSchema, 404: ErrorSchema },
@@ -59,7 +58,7 @@ export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPl
           query: { after, ...page },
         } = request;
         const content = await tracker.content(sha1, after === undefined ? page : { after, ...page });
-        await readers.check(request);
+        guard.check(request);
         if (content === undefined)
           throw new ApiError(
             404,
@@ -67,7 +66,7 @@ export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPl
             `there is no content ${sha1}; no peer has announced it, or the admission lists exclude it`,
           );
         const appliedIndex = safeNumber(content.appliedIndex);
-        return (await readers.isTrusted(request))
+        return guard.has(request, 'named-viewer')
           ? { ...content, peers: [...content.peers], appliedIndex, peersHidden: false }
           : { ...content, peers: [], next: null, appliedIndex, peersHidden: true };
       },

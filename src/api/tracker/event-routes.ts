@@ -5,28 +5,28 @@ import { refuseForeignListeners } from '../access/foreign-pages.ts';
 import { sourceOf } from '../access/request-limits.ts';
 import { SnapshotSchema } from '../event-schemas.ts';
 import { ErrorSchema } from '../schemas.ts';
+import type { Guard } from './access/guard.ts';
 import type { InstanceEvents } from './instance-events.ts';
 
 export interface EventRoutesOptions {
   readonly addressOf: AddressOf;
-  /** Returns whether the origin is that of another member, whose pages connect here if their own instance dies. */
-  readonly isMember: (origin: string) => boolean;
-  /** Returns whether the client may see how the members were started. */
-  readonly isInsider: (request: FastifyRequest) => Promise<boolean>;
-  /** Contains the request of each open stream. */
-  readonly listeners: Set<FastifyRequest>;
+  readonly guard: Guard;
+  /** Returns whether a page of another origin has sent the request, and may read the reply. */
+  readonly isWelcome: (request: FastifyRequest) => boolean;
 }
 
 export function eventRoutes(
   events: InstanceEvents,
-  { addressOf, isMember, isInsider, listeners }: EventRoutesOptions,
+  { addressOf, guard, isWelcome }: EventRoutesOptions,
 ): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'GET',
       url: '/api/v1/events',
       exposeHeadRoute: false,
-      onRequest: async (request) => refuseForeignListeners(request, isMember),
+      onRequest: async (request) => {
+        if (!isWelcome(request)) refuseForeignListeners(request);
+      },
       schema: {
         operationId: 'listen',
         tags: ['cluster'],
@@ -37,17 +37,14 @@ export function eventRoutes(
             description: 'A stream of events. This schema is the data of the first one, `snapshot`',
             content: { 'text/event-stream': { schema: SnapshotSchema } },
           },
-          403: ErrorSchema,
-          429: ErrorSchema,
           503: ErrorSchema,
         },
       },
       handler: async (request, reply) => {
         const source = sourceOf(addressOf(request));
         const headers = reply.getHeaders() as Record<string, string>;
-        events.listen(reply.raw, headers, source, await isInsider(request));
-        listeners.add(request);
-        reply.raw.once('close', () => listeners.delete(request));
+        events.listen(reply.raw, headers, source);
+        reply.raw.once('close', guard.watchStream(request));
         reply.hijack();
       },
     });

@@ -1,7 +1,6 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { Tracker } from '../../tracker/tracker.ts';
-import type { ReadAccess } from '../access/read-access.ts';
 import { safeNumber } from '../safe-number.ts';
 import { AgreementSchema, ClusterActivitySchema, ErrorSchema, PageQuerySchema, TableRowsSchema } from '../schemas.ts';
 
@@ -11,7 +10,7 @@ const TABLES = [
 ] as const;
 
 /** The read-only routes behind the picture of the cluster and the page Tables. */
-export function inspectionRoutes(tracker: Tracker, readers: ReadAccess): FastifyPluginAsyncZod {
+export function inspectionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'GET',
@@ -45,14 +44,12 @@ export function inspectionRoutes(tracker: Tracker, readers: ReadAccess): Fastify
       app.route({
         method: 'GET',
         url: `/api/v1/tables/${table}`,
-        // CONTENTS needs the same protection: the ID of an IPv4 peer is its address as a number.
-        onRequest: (request) => readers.requireTrust(request),
         schema: {
           operationId,
           tags: ['contents'],
-          summary: `List the rows of ${table} in this instance's SQLite file; strangers are refused`,
+          summary: `List the rows of ${table} in this instance's SQLite file`,
           querystring: PageQuerySchema.extend({ after: after.optional() }),
-          response: { 200: TableRowsSchema, 400: ErrorSchema, 401: ErrorSchema, 429: ErrorSchema, 503: ErrorSchema },
+          response: { 200: TableRowsSchema, 400: ErrorSchema, 503: ErrorSchema },
         },
         handler: async ({ query }) => {
           const page = await tracker.rows(table, query);

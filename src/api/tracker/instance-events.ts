@@ -8,7 +8,7 @@ import type { Snapshot, TimelineEvent } from '../event-schemas.ts';
 import { EventStreams, streamText } from '../event-streams.ts';
 import type { Cluster } from '../schemas.ts';
 import type { HttpsHealth } from '../tls/https-health.ts';
-import { clusterJson, withoutLaunches } from './cluster-json.ts';
+import { clusterJson } from './cluster-json.ts';
 import { joinCommandOf } from './join-command.ts';
 import { KnownMembers } from './known-members.ts';
 import { Samples } from './samples.ts';
@@ -22,8 +22,6 @@ export class InstanceEvents {
   readonly #timeline: TimelineEvent[] = [];
   readonly #samples: Samples;
   readonly #streams = new EventStreams();
-  /** The streams whose clients may see how the members were started. */
-  readonly #insiders = new WeakSet<ServerResponse>();
   readonly #unlisten: readonly (() => void)[];
   readonly #sampler: NodeJS.Timeout;
   /** Timer for the next `cluster` event; undefined if none is due. */
@@ -51,14 +49,12 @@ export class InstanceEvents {
   /**
    * Starts a stream of events.
    * @param source from `sourceOf`
-   * @param isInsider whether the client may see how the members were started
    * @throws {ApiError} TOO_MANY
    */
-  listen(response: ServerResponse, headers: Readonly<Record<string, string>>, source: string, isInsider = false): void {
-    if (isInsider) this.#insiders.add(response);
+  listen(response: ServerResponse, headers: Readonly<Record<string, string>>, source: string): void {
     const snapshot: Snapshot = {
       at: Date.now(),
-      cluster: isInsider ? this.cluster() : withoutLaunches(this.cluster()),
+      cluster: this.cluster(),
       samples: this.#samples.all,
       timeline: this.#timeline,
     };
@@ -111,9 +107,7 @@ export class InstanceEvents {
     if (said === this.#sent && !silent) return;
     this.#sent = said;
     this.#sentAt = performance.now();
-    const whole = streamText('cluster', cluster);
-    const limited = streamText('cluster', withoutLaunches(cluster));
-    this.#streams.send((response) => (this.#insiders.has(response) ? whole : limited));
+    this.#streams.send(streamText('cluster', cluster));
   }
 
   #sample(): void {

@@ -7,6 +7,8 @@ import { Logger, SILENT } from '../../runtime/logger.ts';
 import { DEFAULTS } from '../../tracker/base/configuration.ts';
 import { startTracker } from '../../tracker/start-tracker.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
+import { newToken } from '../access/tokens.ts';
+import { startingRules } from './access/cluster-rules.ts';
 import { API_DEFAULTS } from './api-settings.ts';
 import { type Api, startApi } from './server.ts';
 
@@ -19,6 +21,7 @@ export interface LoneTracker extends AsyncDisposable {
   readonly host: string;
   readonly port: number;
   readonly url: string;
+  readonly adminToken: string;
   close(): Promise<void>;
 }
 
@@ -29,6 +32,7 @@ export interface LoneTracker extends AsyncDisposable {
  */
 export async function startLoneTracker(port: number): Promise<LoneTracker> {
   const dataDir = await mkdtemp(join(tmpdir(), 'swarmkeeper-tracker-'));
+  const adminToken = newToken();
   let tracker: Tracker | undefined;
   let api: Api | undefined;
   let closed: Promise<void> | undefined;
@@ -50,6 +54,7 @@ export async function startLoneTracker(port: number): Promise<LoneTracker> {
         cluster: `lone-${randomBytes(8).toString('hex')}`,
         name: 'lone',
         folder: dataDir,
+        rules: startingRules({}, adminToken, dataDir),
         network: { transport: 'lan', host: HOST, port: 0, group: MEMBER_GROUP },
       },
       listening: { ...DEFAULTS.listening, hosts: [HOST], port },
@@ -65,5 +70,6 @@ export async function startLoneTracker(port: number): Promise<LoneTracker> {
     throw error;
   }
   const { clientPort } = tracker;
-  return { host: HOST, port: clientPort, url: `http://${HOST}:${clientPort}/`, close, [Symbol.asyncDispose]: close };
+  const url = `http://${HOST}:${clientPort}/`;
+  return { host: HOST, port: clientPort, url, adminToken, close, [Symbol.asyncDispose]: close };
 }

@@ -1,9 +1,7 @@
-import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { clientNameOf } from '../../bittorrent/client-name.ts';
 import type { PresentClient } from '../../tracker/base/user-records.ts';
 import type { PrivateApi } from '../../tracker/db-manager/users/private-api.ts';
-import { WRITE_SECURITY } from '../access/write-access.ts';
 import { ApiError } from '../api-errors.ts';
 import {
   type Client,
@@ -18,28 +16,18 @@ import {
 import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
 import { CHANGE_REPLIES, REFUSALS, tags } from './private-routes.ts';
 
-const READ_REFUSALS = { ...REFUSALS, 403: ErrorSchema, 409: ErrorSchema };
+const READ_REFUSALS = { ...REFUSALS, 409: ErrorSchema };
 
-/** The present clients of a private tracker. They connect users with addresses, so viewers may not read them. */
-export function presenceRoutes(
-  users: PrivateApi,
-  mayWrite: (request: FastifyRequest) => Promise<void>,
-): FastifyPluginAsyncZod {
-  const isAdmin = (request: FastifyRequest) =>
-    mayWrite(request).catch((error: Error) => {
-      error.message = `the clients of users have addresses, so reading them needs the same rights as a change: ${error.message}`;
-      throw error;
-    });
+/** The present clients of a private tracker. */
+export function presenceRoutes(users: PrivateApi): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'GET',
       url: '/api/v1/users/:id/clients',
-      onRequest: isAdmin,
       schema: {
         operationId: 'listClientsOfUser',
         tags,
         summary: 'List the present clients of a user, with their addresses',
-        security: WRITE_SECURITY,
         params: UserParamsSchema,
         querystring: UserClientsQuerySchema,
         response: { 200: ClientsSchema, 404: ErrorSchema, ...READ_REFUSALS },
@@ -54,12 +42,10 @@ export function presenceRoutes(
     app.route({
       method: 'GET',
       url: '/api/v1/contents/:sha1/clients',
-      onRequest: isAdmin,
       schema: {
         operationId: 'listClientsOfContent',
         tags,
         summary: 'List the present clients of a content, with their users and addresses',
-        security: WRITE_SECURITY,
         params: Sha1ParamsSchema,
         querystring: ContentClientsQuerySchema,
         response: { 200: ClientsSchema, ...READ_REFUSALS },
@@ -70,12 +56,10 @@ export function presenceRoutes(
     app.route({
       method: 'GET',
       url: '/api/v1/clients',
-      onRequest: isAdmin,
       schema: {
         operationId: 'readClients',
         tags,
         summary: 'Read the feed of the clients that have arrived, announced or left since a cursor',
-        security: WRITE_SECURITY,
         querystring: FeedQuerySchema,
         response: { 200: ClientsFeedSchema, ...READ_REFUSALS },
       },
@@ -88,13 +72,11 @@ export function presenceRoutes(
     app.route({
       method: 'POST',
       url: '/api/v1/users/:id/clients/remove',
-      onRequest: mayWrite,
       schema: {
         operationId: 'removeClients',
         tags,
         summary:
           'Remove ghosts: all present clients of a user, or some. One that is alive returns with its next announce',
-        security: WRITE_SECURITY,
         params: UserParamsSchema,
         body: ClientSelectionSchema,
         response: { ...CHANGE_REPLIES, 404: ErrorSchema },

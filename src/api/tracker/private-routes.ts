@@ -1,10 +1,7 @@
-import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import { hashPasskey } from '../../tracker/answering/users/passkeys.ts';
 import type { PrivateApi } from '../../tracker/db-manager/users/private-api.ts';
-import type { ReadAccess } from '../access/read-access.ts';
-import { WRITE_SECURITY } from '../access/write-access.ts';
 import { ApiError } from '../api-errors.ts';
 import {
   ContentsChangeSchema,
@@ -25,28 +22,21 @@ import {
 import { ErrorSchema } from '../schemas.ts';
 
 export const tags = ['private'];
-export const REFUSALS = { 400: ErrorSchema, 401: ErrorSchema, 503: ErrorSchema };
+export const REFUSALS = { 400: ErrorSchema, 503: ErrorSchema };
 export const CHANGE_REPLIES = {
   204: z.void().meta({ description: 'The whole change is durable' }),
-  403: ErrorSchema,
   409: ErrorSchema,
   ...REFUSALS,
 };
 /** Enough for the longest change, with indentation. */
 const bodyLimit = 512 << 10;
 
-/** The routes of a private tracker. Strangers may not read them, even before the cluster is made private. */
-export function privateRoutes(
-  users: PrivateApi,
-  readers: ReadAccess,
-  mayWrite: (request: FastifyRequest) => Promise<void>,
-): FastifyPluginAsyncZod {
-  const isTrusted = (request: FastifyRequest) => readers.requireTrust(request);
+/** The routes of a private tracker. */
+export function privateRoutes(users: PrivateApi): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'GET',
       url: '/api/v1/site',
-      onRequest: isTrusted,
       schema: {
         operationId: 'getSite',
         tags,
@@ -66,13 +56,11 @@ export function privateRoutes(
     app.route({
       method: 'POST',
       url: '/api/v1/site',
-      onRequest: mayWrite,
       bodyLimit,
       schema: {
         operationId: 'changeSite',
         tags,
         summary: 'Make the tracker private or open, or change its factors and rules; missing fields keep their values',
-        security: WRITE_SECURITY,
         body: SiteChangeSchema,
         response: CHANGE_REPLIES,
       },
@@ -85,7 +73,6 @@ export function privateRoutes(
     app.route({
       method: 'GET',
       url: '/api/v1/site/contents',
-      onRequest: isTrusted,
       schema: {
         operationId: 'listContentFactors',
         tags,
@@ -99,13 +86,11 @@ export function privateRoutes(
     app.route({
       method: 'POST',
       url: '/api/v1/site/contents',
-      onRequest: mayWrite,
       bodyLimit,
       schema: {
         operationId: 'changeSiteContents',
         tags,
         summary: 'Register and remove contents, and set their factors and second hashes',
-        security: WRITE_SECURITY,
         body: ContentsChangeSchema,
         response: CHANGE_REPLIES,
       },
@@ -118,7 +103,6 @@ export function privateRoutes(
     app.route({
       method: 'GET',
       url: '/api/v1/users',
-      onRequest: isTrusted,
       schema: {
         operationId: 'listUsers',
         tags,
@@ -132,13 +116,11 @@ export function privateRoutes(
     app.route({
       method: 'POST',
       url: '/api/v1/users',
-      onRequest: mayWrite,
       bodyLimit,
       schema: {
         operationId: 'changeUsers',
         tags,
         summary: 'Create, change and delete users, and set or revoke their passkeys',
-        security: WRITE_SECURITY,
         body: UsersChangeSchema,
         response: CHANGE_REPLIES,
       },
@@ -155,7 +137,6 @@ export function privateRoutes(
     app.route({
       method: 'GET',
       url: '/api/v1/users/:id',
-      onRequest: isTrusted,
       schema: {
         operationId: 'getUser',
         tags,
@@ -174,7 +155,6 @@ export function privateRoutes(
     app.route({
       method: 'GET',
       url: '/api/v1/totals',
-      onRequest: isTrusted,
       schema: {
         operationId: 'readTotals',
         tags,
@@ -188,13 +168,11 @@ export function privateRoutes(
     app.route({
       method: 'POST',
       url: '/api/v1/totals',
-      onRequest: mayWrite,
       bodyLimit,
       schema: {
         operationId: 'changeTotals',
         tags,
         summary: 'Correct totals, and set the factors of one user in one content, as for a freeleech token',
-        security: WRITE_SECURITY,
         body: TotalsChangesSchema,
         response: { ...CHANGE_REPLIES, 404: ErrorSchema },
       },

@@ -1,15 +1,14 @@
 import type { IncomingMessage } from 'node:http';
-import type { FastifyInstance } from 'fastify';
 import { targetParser } from '../../bittorrent/announce-shapes.ts';
 import { type HandshakeCounts, newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import { isStop } from '../../tracker/answering/late-announces.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
-import type { AccessSettings } from '../access/api-access.ts';
 import { createHttpServer, LIMITS } from '../http-server.ts';
 import { LazyApp } from '../lazy-app.ts';
 import type { CertificateFiles } from '../tls/certificate-files.ts';
 import { HttpsHealth } from '../tls/https-health.ts';
 import { TlsHandshakes } from '../tls/tls-handshakes.ts';
+import type { AccessSettings } from './access/member-rules.ts';
 import type { AppOptions } from './app.ts';
 import { earlyParts } from './early-parts.ts';
 import { handedConnections } from './handed-connections.ts';
@@ -29,6 +28,9 @@ export interface Api {
   close(): Promise<void>;
 }
 
+const STAYS_CLOSED =
+  'reading needs a token, because the cluster once had --viewer or a viewer token; give one of them again, or --viewer local for this machine and private addresses';
+
 /**
  * Serves the API, the metrics, the pages and unusual tracker requests on the client port. The tracker accepts the connections and
  * hands over those that its serve thread does not answer itself. The routes load with the first request.
@@ -36,13 +38,14 @@ export interface Api {
 export async function startApi(tracker: Tracker, options: ApiOptions): Promise<Api> {
   const { logger, certificate, handshakes = newHandshakeCounts() } = options;
   const early = earlyParts(tracker, options, certificate && new HttpsHealth(certificate, handshakes));
-  let access: AccessSettings = options;
-  let app: FastifyInstance | undefined;
+  const warnIfClosed = () => {
+    if (early.rules.staysClosed) logger.warn(STAYS_CLOSED);
+  };
+  warnIfClosed();
+  early.rules.onChange(warnIfClosed);
   const loadRoutes = async () => {
     const { buildApp } = await import('./app.ts');
-    app = await buildApp(tracker, options, early);
-    app.changeAccess(access);
-    return app;
+    return await buildApp(tracker, options, early);
   };
   const parseTarget = targetParser(options.announceUrls);
   const isStopAnnounce = ({ method, url = '/' }: IncomingMessage): boolean => {
@@ -69,15 +72,13 @@ export async function startApi(tracker: Tracker, options: ApiOptions): Promise<A
 
   let closed: Promise<void> | undefined;
   return {
-    changeAccess(settings) {
-      access = settings;
-      app?.changeAccess(settings);
-    },
+    changeAccess: (settings) => early.rules.change(settings),
     close() {
       closed ??= (async () => {
         certificate?.close();
         early.https?.close();
         early.events.close();
+        early.rules.close();
         await Promise.all([connections.close(), routes.close()]);
         logger.info('API stopped');
       })();

@@ -6,26 +6,30 @@ import { programVersion } from '../../runtime/program-version.ts';
 import type { MulticastGroup } from '../../tracker/base/listen-address.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { pagesAddress } from '../access/local-token.ts';
-import { isFromOwnUser, isFromThisMachine } from '../access/local-user.ts';
-import type { TokenCheck } from '../access/token-check.ts';
 import { SettingsSchema } from '../schemas.ts';
+import type { ClusterRules } from './access/cluster-rules.ts';
+import type { Guard } from './access/guard.ts';
+import { isThisMachine } from './access/origin.ts';
 import { joinCommandOf } from './join-command.ts';
 
 export interface SettingsRoutesOptions {
-  readonly mayWrite: (request: FastifyRequest) => Promise<void>;
-  readonly tokens: TokenCheck;
+  readonly guard: Guard;
+  readonly rules: ClusterRules;
   readonly peerPages: string | undefined;
 }
 
 export function settingsRoutes(
   tracker: Tracker,
-  { mayWrite, tokens, peerPages }: SettingsRoutesOptions,
+  { guard, rules, peerPages }: SettingsRoutesOptions,
 ): FastifyPluginAsyncZod {
   const startedAt = Math.round(Date.now() - process.uptime() * 1_000);
   const version = programVersion();
-  /** Returns whether the request comes from the user who runs this instance, on the same machine. */
-  const isOwnUser = async (request: FastifyRequest) =>
-    (await isFromOwnUser(request)) || (isFromThisMachine(request) && (await tokens.verdict(request)) === 'right');
+  const peerPagesFor = (request: FastifyRequest): string | null => {
+    const { rights, origin } = guard.callerOf(request);
+    if (peerPages === undefined || !origin.isDirect || !isThisMachine(origin.address ?? '')) return null;
+    // The address may contain the token of the peer.
+    return rights === 'administrator' ? pagesAddress(peerPages) : peerPages;
+  };
   return async (app) => {
     app.route({
       method: 'GET',
@@ -60,12 +64,9 @@ export function settingsRoutes(
           electionTimeoutMs,
           limits: { voters: DEFAULT_LIMITS.voters, learners: DEFAULT_LIMITS.learners },
           joinCommand: joinCommandOf(tracker),
-          mayWrite: await mayWrite(request).then(
-            () => true,
-            () => false,
-          ),
-          tokenSet: tokens.hasAdminToken,
-          peerPages: peerPages !== undefined && (await isOwnUser(request)) ? pagesAddress(peerPages) : null,
+          mayWrite: guard.has(request, 'administrator'),
+          tokenSet: rules.inForce.admin !== undefined,
+          peerPages: peerPagesFor(request),
         };
       },
     });

@@ -3,6 +3,7 @@
 import { waitingText } from '../../cluster/waiting-text.ts';
 import { authority } from '../../net/address.ts';
 import type { Member } from '../schemas.ts';
+import { aboutAccess } from './access-warnings.ts';
 import { aboutCommitRule } from './commit-warnings.ts';
 import { aboutHttps } from './https-warnings.ts';
 import { howToRestart } from './launch-advice.ts';
@@ -29,6 +30,7 @@ export function warningsOf(cluster: KnownCluster, tracker = ownAddress(cluster))
     ...aboutDead(cluster, tracker),
     ...aboutProblems(cluster, tracker),
     ...aboutCommitRule(cluster),
+    ...aboutAccess(cluster),
     ...aboutHttps(cluster),
     ...aboutReleases(cluster),
     ...aboutSize(cluster),

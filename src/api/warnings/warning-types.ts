@@ -16,6 +16,7 @@ export interface ClusterWarning {
     | 'left-out'
     | 'unsteady'
     | 'commit-rules'
+    | 'access'
     | 'releases'
     | 'earlier-cluster'
     | 'other-cluster'

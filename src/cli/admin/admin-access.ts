@@ -1,98 +1,79 @@
-import { readToken } from '../../api/access/local-token.ts';
 import { authority } from '../../net/address.ts';
 import { CommandError } from '../command-error.ts';
-import { ADMIN_TOKEN_VARIABLE, adminToken } from '../options/access-tokens.ts';
+import { adminToken } from '../options/access-tokens.ts';
 import { instanceSettings } from '../options/configuration.ts';
 import { expandHome } from '../options/home-paths.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
+import { warnOfClearText } from '../tracker-client/clear-text.ts';
 import { trackerClientCommand, trackerToChange } from '../tracker-client/client-options.ts';
 import { mayBeHere } from '../tracker-client/local-instance.ts';
-import { warnOfClearText } from './clear-text.ts';
-
-/** Error codes of an instance that refuses changes by this user. */
-const REFUSALS = new Set(['UNAUTHORIZED', 'FORBIDDEN']);
+import { ADMIN_TOKEN_OPTION } from '../tracker-client/read-access.ts';
 
 /** Creates a command that needs the rights of an administrator. */
 export function adminCommand(name: string) {
-  return trackerClientCommand(name).option(
-    '--admin-token-file <file>',
-    `File with the admin token of the instance, if it has one (or set ${ADMIN_TOKEN_VARIABLE})`,
-  );
+  return trackerClientCommand(name).option(...ADMIN_TOKEN_OPTION);
 }
 
 type AdminOptions = OptionsOf<typeof adminCommand> & { readonly config?: string };
 
-/** Returns a token to try, if there is one. */
-type TokenSource = () => Promise<string | undefined>;
-
-/** An instance, and the token that it accepts. */
+/** An instance, and the token that it accepts. The user's own instance needs none here: `askApi` finds its token. */
 export class AdminAccess {
   readonly tracker: TrackerAddress;
-  #token: string | undefined;
-  /** Where to get other tokens if the instance refuses this one. */
-  #sources: readonly TokenSource[];
-  /** Undefined until a token is about to be sent. */
-  #warned: Promise<void> | undefined;
+  readonly #options: AdminOptions;
+  /** Undefined until there is a token to send. */
+  #token: Promise<string | undefined> | undefined;
 
   /**
    * Finds the instance to ask.
    * @throws {CommandError} as `trackerToChange` and `adminToken`; NOT_NAMED if a stranger might receive the token
    */
-  static async open({ adminTokenFile, ...options }: AdminOptions): Promise<AdminAccess> {
-    const token = await adminToken(adminTokenFile);
-    const tracker = await trackerToChange(options);
-    const requireNamed = () => {
-      // Anyone on the network can answer a multicast request and would receive the token.
-      if (options.tracker !== undefined || mayBeHere(tracker.host)) return;
-      const at = authority(tracker.host, tracker.port);
-      throw new CommandError(
-        'NOT_NAMED',
-        `the admin token is sent only to an instance that you name; if ${at}, which answered, is yours, add --tracker ${at}`,
-      );
-    };
-    if (token !== undefined) {
-      requireNamed();
-      return new AdminAccess(tracker, token, []);
-    }
-    // The user who runs the instance on this machine can read its local token and needs no admin token.
-    const own = async () => readToken(tracker.host, tracker.port);
-    const configured = async () => {
-      const file = (await instanceSettings(options.config))?.get('admin-token-file');
-      if (file === undefined) return undefined;
-      requireNamed();
-      return await adminToken(expandHome(file));
-    };
-    return new AdminAccess(tracker, undefined, [own, configured]);
+  static async open(options: AdminOptions): Promise<AdminAccess> {
+    const token = await adminToken(options.adminTokenFile);
+    const access = new AdminAccess(await trackerToChange(options), options);
+    if (token !== undefined) access.#token = access.#cleared(token);
+    await access.#token;
+    return access;
   }
 
-  private constructor(tracker: TrackerAddress, token: string | undefined, sources: readonly TokenSource[]) {
+  private constructor(tracker: TrackerAddress, options: AdminOptions) {
     this.tracker = tracker;
-    this.#token = token;
-    this.#sources = sources;
+    this.#options = options;
   }
 
   /**
    * Sends a request with the right token. Several calls may be under way.
-   * @param send is called again with another token if the instance refuses the first
+   * @param send is called again with the token of the instance's configuration file, if it is refused without one
    */
   async ask<Answer>(send: (adminToken: string | undefined) => Promise<Answer>): Promise<Answer> {
-    let token = this.#token;
-    const sources = [...this.#sources];
-    for (;;) {
-      if (token !== undefined) this.#warned ??= warnOfClearText(this.tracker);
-      await this.#warned;
-      try {
-        const answer = await send(token);
-        this.#token = token;
-        this.#sources = sources;
-        return answer;
-      } catch (error) {
-        if (!REFUSALS.has((error as CommandError).code)) throw error;
-        token = undefined;
-        while (token === undefined && sources.length > 0) token = await sources.shift()!();
-        if (token === undefined) throw error;
-      }
+    const token = await this.#token;
+    try {
+      return await send(token);
+    } catch (error) {
+      if (token !== undefined || (error as CommandError).code !== 'UNAUTHORIZED') throw error;
+      this.#token ??= this.#configuredToken();
+      const configured = await this.#token;
+      if (configured === undefined) throw error;
+      return await send(configured);
     }
+  }
+
+  async #configuredToken(): Promise<string | undefined> {
+    const file = (await instanceSettings(this.#options.config))?.get('admin-token-file');
+    return file === undefined ? undefined : await this.#cleared(await adminToken(expandHome(file)));
+  }
+
+  /** Returns the token if it may go to the instance. Anyone on the network can answer a multicast request, and would receive it. */
+  async #cleared(token: string | undefined): Promise<string | undefined> {
+    const { host, port } = this.tracker;
+    if (this.#options.tracker === undefined && !mayBeHere(host)) {
+      const at = authority(host, port);
+      throw new CommandError(
+        'NOT_NAMED',
+        `the admin token is sent only to an instance that you name; if ${at}, which answered, is yours, add --tracker ${at}`,
+      );
+    }
+    await warnOfClearText(this.tracker);
+    return token;
   }
 }

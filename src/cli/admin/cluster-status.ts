@@ -5,11 +5,12 @@ import { failuresText, utcMinute } from '../../api/warnings/https-warnings.ts';
 import type { KnownCluster } from '../../api/warnings/warning-types.ts';
 import { authority } from '../../net/address.ts';
 import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
-import { printJson, printLine } from '../terminal/output.ts';
+import { printJson, printLine, watchedTerminal } from '../terminal/output.ts';
 import { announceLines } from '../tracker-client/announce-lines.ts';
-import { askApi } from '../tracker-client/api-client.ts';
+import { askApi, ownTokens } from '../tracker-client/api-client.ts';
 import { clusterLines, warningText } from '../tracker-client/cluster-lines.ts';
 import { mayBeHere } from '../tracker-client/local-instance.ts';
+import { pagesLink } from '../tracker-client/pages-link.ts';
 import { areNamesakes, findRelatedCluster } from '../tracker-client/related-cluster.ts';
 import { warningLines } from '../tracker-client/warning-lines.ts';
 import { pastEvents } from './cluster-events.ts';
@@ -50,6 +51,7 @@ export async function printCluster(
     return;
   }
   for (const line of clusterLines(cluster)) printLine(line);
+  if (watchedTerminal()) for (const line of await signInLines(local ?? tracker)) printLine(line);
   if (cluster.https) for (const line of httpsLines(cluster.https)) printLine(line);
   const { announceUrls } = cluster;
   const isReplaced = warnings.some(({ kind }) => kind === 'replaced');
@@ -82,6 +84,12 @@ async function strayInstance(local: TrackerAddress, found: TrackerAddress): Prom
   const own = await describe(local, false, found).catch(() => undefined);
   const hasRelatedCluster = own?.cluster.otherCluster?.relation !== undefined;
   return hasRelatedCluster || (await areNamesakes(local, found)) ? own : undefined;
+}
+
+/** Only the user of an instance gets its link. */
+async function signInLines(instance: TrackerAddress): Promise<string[]> {
+  const own = await ownTokens(instance);
+  return own === undefined ? [] : ['', `Cluster pages: ${pagesLink(instance, own.operatorToken)}`];
 }
 
 function httpsLines(https: Https): string[] {

@@ -1,10 +1,10 @@
 import { localTime } from '../../runtime/text/local-time.ts';
 import { printJson, printLine } from '../terminal/output.ts';
-import { trackerClientCommand, trackerToAsk } from '../tracker-client/client-options.ts';
+import { readingCommand, trackerToRead } from '../tracker-client/read-access.ts';
 import { clusterEvents, streamEnded } from './cluster-events.ts';
 
 export function eventsCommand() {
-  return trackerClientCommand('events')
+  return readingCommand('events')
     .description('Show what happened to the cluster, as one instance saw it since it started')
     .option('--follow', 'Keep running, and print each new event')
     .option('--json', 'Print one JSON line per event')
@@ -15,7 +15,7 @@ export function eventsCommand() {
         '\nExample:\n  swarmkeeper events --follow --tracker 127.0.0.1:6969',
     )
     .action(async ({ follow, json, ...options }) => {
-      const tracker = await trackerToAsk(options);
+      const tracker = await trackerToRead(options);
       for await (const events of clusterEvents(tracker)) {
         for (const event of events) {
           if (json) printJson(event);

@@ -4,9 +4,9 @@ import { nameOf } from '../../api/warnings/phrase.ts';
 import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 import { printJson, printLine } from '../terminal/output.ts';
 import { askApi } from '../tracker-client/api-client.ts';
-import { trackerToAsk } from '../tracker-client/client-options.ts';
 import { clusterWarnings, memberLines } from '../tracker-client/cluster-lines.ts';
-import { AdminAccess, adminCommand } from './admin-access.ts';
+import { readingCommand, trackerToRead } from '../tracker-client/read-access.ts';
+import { AdminAccess } from './admin-access.ts';
 import { removeMember } from './remove-member.ts';
 
 const HELP = `
@@ -19,7 +19,7 @@ Example:
   swarmkeeper members remove films-5 --tracker 127.0.0.1:6969`;
 
 export function membersCommand() {
-  return adminCommand('members')
+  return readingCommand('members')
     .description('List the instances of the cluster, or remove one that will not return')
     .addArgument(new Argument('[action]', 'What to do').choices(['list', 'remove'] as const).default('list' as const))
     .argument('[name]', 'For remove: the name or the ID of the instance')
@@ -28,7 +28,7 @@ export function membersCommand() {
     .action(async (action, name, { json, ...options }, command) => {
       if (action === 'list') {
         if (name !== undefined) command.error('error: `members list` takes no name');
-        const tracker = await trackerToAsk(options);
+        const tracker = await trackerToRead(options);
         const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
         if (json) for (const member of cluster.members) printJson({ event: 'member', ...member });
         else printMembers(cluster, tracker);

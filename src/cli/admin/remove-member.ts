@@ -18,7 +18,8 @@ const REMOVAL_MS = 15_000;
  */
 export async function removeMember(access: AdminAccess, name: string): Promise<Member> {
   const { tracker } = access;
-  const askCluster = () => askApi(tracker, '/api/v1/cluster', ClusterSchema);
+  const askCluster = () =>
+    access.ask((adminToken) => askApi(tracker, '/api/v1/cluster', ClusterSchema, { adminToken }));
   const cluster = await askCluster();
   const member = findMember(cluster, name);
   const lost = warningsOf(cluster, formatTracker(tracker)).find(({ kind }) => kind === 'no-quorum');

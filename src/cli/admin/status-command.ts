@@ -7,7 +7,8 @@ import type { OptionsOf } from '../options/options-of.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
 import { describeAndClose, type PeerDescription, peerLines } from '../peer/running/peer-description.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
-import { clusterChoice, instanceBeside, trackerClientCommand, trackerToAsk } from '../tracker-client/client-options.ts';
+import { clusterChoice, instanceBeside, trackerToAsk } from '../tracker-client/client-options.ts';
+import { readableInstance, readingCommand } from '../tracker-client/read-access.ts';
 
 const COLUMNS = `Columns:
   ROLE     the master answers clients; slaves hold the same data and can replace it;
@@ -25,7 +26,7 @@ const PEER_MS = 5_000;
 const NO_PEER = 'Your peer is not running. `swarmkeeper peer --background` starts it.';
 
 function declare() {
-  return trackerClientCommand('status')
+  return readingCommand('status')
     .description('Show your peer, the instances of the cluster, and what is wrong with them')
     .option('--peer-only', 'Show only your peer, and exit with 0 if it runs')
     .option('--why', 'Explain the last change of the master step by step, as the answering instance saw it')
@@ -111,5 +112,8 @@ async function showCluster(options: StatusOptions, tracker: TrackerAddress, more
   const { witnessOfHang } = await import('../tracker-client/witness.ts');
   const witness = options.tracker ? undefined : await witnessOfHang(tracker, clusterChoice(options));
   if (witness) await printCluster(options, witness, undefined, more);
-  else await printCluster(options, tracker, await instanceBeside(tracker, options), more);
+  else {
+    const local = await instanceBeside(tracker, options);
+    await printCluster(options, await readableInstance(tracker, options, local), local, more);
+  }
 }

@@ -1,7 +1,9 @@
-import { pagesAddress } from '../../api/access/local-token.ts';
+import { join } from 'node:path';
 import { waitingText } from '../../cluster/waiting-text.ts';
 import { authority, isLoopback, isWildcard } from '../../net/address.ts';
-import { printJson, printLine } from '../terminal/output.ts';
+import { OPERATOR_TOKEN_FILE } from '../options/access-tokens.ts';
+import { printJson, printLine, watchedTerminal } from '../terminal/output.ts';
+import { pagesLink } from '../tracker-client/pages-link.ts';
 import type { Listening } from './listening-line.ts';
 import type { RunningInstance } from './run-instance.ts';
 
@@ -21,7 +23,8 @@ export function printListening({ tracker, cluster, name, dataDir }: RunningInsta
 }
 
 /** Tells people which tracker addresses to put into torrents and where the pages are. */
-export function printWelcome({ tracker, cluster, name, dataDir, certificate, options }: RunningInstance): void {
+export function printWelcome(instance: RunningInstance): void {
+  const { tracker, cluster, name, dataDir, operatorToken, certificate, options } = instance;
   printLine(`Instance ${name} of cluster ${cluster} is running.`);
   const { awaited = 0, members } = tracker.status();
   if (awaited > 0) printLine(`The instance is ${waitingText(awaited)}, or for a running cluster to join.`);
@@ -45,9 +48,11 @@ export function printWelcome({ tracker, cluster, name, dataDir, certificate, opt
     printLine('It is private: put /PASSKEY before /announce. `swarmkeeper users add NAME` makes a passkey.');
   }
   printLine();
+  const address = { host: tracker.clientHosts[0], port: tracker.clientPort };
   printLine(
-    `Cluster pages:  ${pagesUrl(tracker.clientHosts[0], tracker.clientPort, options.redirectUrl === undefined ? '/' : '/?pages')}`,
+    `Cluster pages:  ${pagesLink(address, operatorToken, options.redirectUrl === undefined ? '/' : '/?pages')}`,
   );
+  if (!watchedTerminal()) printLine(`Admin token:    in ${join(dataDir, OPERATOR_TOKEN_FILE)}`);
   printLine(`Status as JSON: http://${authority(tracker.clientHosts[0], tracker.clientPort)}/api/v1/cluster`);
   printLine(`Data folder:    ${dataDir}`);
   printLine();
@@ -61,11 +66,6 @@ export function printReach(hosts: readonly string[]): void {
   printLine(
     'Only this machine can connect. To serve others, add --host ADDRESS and --key-file FILE (see `swarmkeeper keygen`).',
   );
-}
-
-/** Returns the URL at which a browser finds the pages of the cluster. */
-export function pagesUrl(host: string, port: number, path = '/'): string {
-  return pagesAddress(`http://${authority(host, port)}${path}`);
 }
 
 export function announceUrls(host: string, port: number): string[] {

@@ -1,5 +1,6 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import type { AccessSettings } from '../../api/access/api-access.ts';
+import { startingRules } from '../../api/tracker/access/cluster-rules.ts';
+import type { AccessSettings } from '../../api/tracker/access/member-rules.ts';
 import { API_DEFAULTS, type ApiSettings } from '../../api/tracker/api-settings.ts';
 import { newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import type { LogLevel, LogSettings } from '../../runtime/logger.ts';
@@ -24,12 +25,13 @@ export interface Start {
   readonly files: CheckedFiles;
   readonly folder: string;
   readonly logging: LogSettings;
+  readonly operatorToken: string;
 }
 
 /** Adds the defaults to the options, which the command line, the environment and the file have set together. */
 export function resolveConfiguration(
   options: SingleInstanceOptions,
-  { command, files, folder, logging }: Start,
+  { command, files, folder, logging, operatorToken }: Start,
 ): { configuration: Configuration; api: ApiSettings & AccessSettings } {
   const { cluster, replaceAfter, keepLog, tablesWait } = options;
   const { memoryBytes } = ownResources();
@@ -49,6 +51,7 @@ export function resolveConfiguration(
       name: instanceNameOf(options),
       folder,
       launch: launchOfInstance(command, { cluster, data: folder }, clientAddresses(options, files.certificate)),
+      rules: startingRules(access, operatorToken, folder),
       network: files.network,
       etcd: files.etcd,
       expect: options.expect ?? DEFAULTS.member.expect,
@@ -111,10 +114,9 @@ export function reloadableOf(
     access: {
       adminToken: files.adminToken,
       viewerToken: files.viewerToken,
-      viewers: options.viewer,
-      allowHosts: options.allowHost,
       // Debian's opentracker shows its statistics to nobody unless it is told to, and switching must not open them.
-      isClosed: options.opentrackerConfig !== undefined,
+      viewers: options.viewer ?? (options.opentrackerConfig === undefined ? undefined : []),
+      allowHosts: options.allowHost,
     },
   };
 }

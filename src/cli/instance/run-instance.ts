@@ -1,10 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { newToken } from '../../api/access/local-token.ts';
 import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import type { Api, ApiOptions } from '../../api/tracker/server.ts';
 import { isLoopback, isWildcard } from '../../net/address.ts';
 import { loadNative } from '../../net/platform.ts';
+import { runFileIn } from '../../net/run-file.ts';
 import { expandWildcards, FOLLOW_MS } from '../../net/wildcard-hosts.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import { startTracker } from '../../tracker/start-tracker.ts';
@@ -17,6 +17,7 @@ import { checkOptions } from './checked-options.ts';
 import { folderOfTracker } from './instance-folders.ts';
 import { dataFolderOf, hostsOf, memberPortOf, type SingleInstanceOptions } from './instance-options.ts';
 import { OperatorFiles } from './operator-files.ts';
+import { ownTokens, storeTokens } from './own-tokens.ts';
 import { publishInstance } from './publish-instance.ts';
 import { Reload } from './reload.ts';
 import { resolveConfiguration } from './resolve-configuration.ts';
@@ -28,6 +29,7 @@ export interface RunningInstance {
   readonly cluster: string;
   readonly name: string;
   readonly dataDir: string;
+  readonly operatorToken: string;
   /** For HTTPS, if it is served. */
   readonly certificate: CertificateFiles | undefined;
   readonly options: Pick<SingleInstanceOptions, 'listen' | 'redirectUrl'>;
@@ -60,7 +62,9 @@ export async function runInstance(
   operatorFiles = new OperatorFiles(options);
   for (const warning of operatorFiles.warnings) logger.warn(warning);
   await waitForNetwork(options, logger);
-  const start = { command, files, folder: dataDir, logging: logger.settings };
+  const tokens = ownTokens(dataDir);
+  const { operatorToken } = tokens;
+  const start = { command, files, folder: dataDir, logging: logger.settings, operatorToken };
   const { configuration, api: apiSettings } = resolveConfiguration(options, start);
   const { cluster, name } = configuration.member;
   const { certificate } = files;
@@ -70,19 +74,19 @@ export async function runInstance(
   const tracker = await startTracker(configuration).catch((error: unknown) => {
     throw startError(error as NodeJS.ErrnoException, options, dataDir);
   });
-  const localToken = newToken();
+  await storeTokens(tokens, tracker, logger);
   const api = await startApiOrClose(tracker, {
     ...apiSettings,
     logger: logger.scoped('api'),
-    localToken,
+    run: { token: tokens.runToken, file: runFileIn(dataDir) },
     certificate,
     handshakes: configuration.https?.handshakes,
   });
   await operatorFiles.begin(tracker, logger);
-  const published = await publishInstance(tracker, options.group, localToken, logger);
+  const published = await publishInstance(tracker, options.group, logger);
   serves = true;
   reload.begin({ logger, tracker, api, certificate }, files);
-  show({ tracker, cluster, name, dataDir, certificate, options });
+  show({ tracker, cluster, name, dataDir, operatorToken, certificate, options });
   const reportStop = await reportInstance(tracker, logger);
   const failure = await Promise.race([signalled, tracker.stopped]);
   logger.info(failure === undefined ? 'stopping on request' : `stopping: ${failure.message}`);

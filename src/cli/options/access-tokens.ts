@@ -4,9 +4,9 @@ import { CommandError } from '../command-error.ts';
 
 export const ADMIN_TOKEN_VARIABLE = 'SWARMKEEPER_ADMIN_TOKEN';
 export const VIEWER_TOKEN_VARIABLE = 'SWARMKEEPER_VIEWER_TOKEN';
-/**
- * Shortest token, characters. One that can be guessed is worse than none, because without a token only local changes are allowed.
- */
+/** Each instance makes an admin token, and keeps it in this file of its data folder. */
+export const OPERATOR_TOKEN_FILE = 'operator.token';
+/** Shortest token, characters. One that can be guessed is worse than none. */
 const SHORTEST_TOKEN = 16;
 
 /**

@@ -127,13 +127,13 @@ export const INSTANCE_FLAGS = {
     parse: values.tablesWaitSeconds,
   },
   '--admin-token-file <file>': {
-    help: `File with an admin token, which is then required for every change (or set ${ADMIN_TOKEN_VARIABLE}). Without one, only you can make changes, and only on this machine`,
+    help: `File with an admin token of your choice, for changes from other machines (or set ${ADMIN_TOKEN_VARIABLE}). Your own commands on this machine need none`,
     onReload: 'applied',
     secret: { kind: 'token', variable: ADMIN_TOKEN_VARIABLE },
   },
   '--viewer <address>': {
-    help: 'Address or network (CIDR) that may see the pages, the API, the metrics and the addresses of peers; may be repeated. Then nobody else can without a token, except you on this machine (default: everyone sees all but the addresses)',
-    parse: values.networks,
+    help: 'Address or network (CIDR) that may see the pages, the API, the metrics and the addresses of peers; may be repeated. All others then need a token. `local` lets this machine and private addresses see all but the addresses of peers (default: as at the other instances, or local)',
+    parse: values.viewers,
     onReload: 'applied',
   },
   '--viewer-token-file <file>': {
@@ -153,6 +153,7 @@ export const INSTANCE_FLAGS = {
   '--websocket-origin <origin>': {
     help: 'Site whose pages may announce by WebSocket (WebTorrent), such as https://films.example; may be repeated. `none` turns WebSocket off (default: every site)',
     parse: websocketOrigins,
+    isSameEverywhere: true,
   },
   '--address-sockets <n>': {
     help: 'Maximum number of WebSockets from one address or network at each instance; its limits on peers and messages grow with it (default: 256)',

@@ -14,6 +14,7 @@ import { isMulticast } from '../../net/discovery/multicast-interface.ts';
 import { isNetwork } from '../../net/proxies/network-list.ts';
 import type { LogLevel } from '../../runtime/logger.ts';
 import { visibleText } from '../../runtime/text/visible-text.ts';
+import { LOCAL_VIEWERS } from '../../tracker/base/configuration.ts';
 import type { ListenAddress, MulticastGroup } from '../../tracker/base/listen-address.ts';
 import { MOST_SERVE_THREADS } from '../../tracker/threads/thread-count.ts';
 
@@ -54,6 +55,8 @@ export interface TrackerAddress {
   readonly port: number;
   /** Set if its API must be asked by HTTPS. */
   readonly isHttps?: true;
+  /** Sent with every request to it. */
+  readonly token?: string;
 }
 
 export function clusterName(value: string): string {
@@ -236,6 +239,17 @@ export function networks(value: string, previous: readonly string[] | undefined)
     throw new InvalidArgumentError('Give an IP address or a network, such as 192.0.2.1 or 2001:db8::/32.');
   }
   return [...(previous ?? []), value];
+}
+
+/** Every instance stores the viewers of all others. */
+const MAX_VIEWERS = 1_000;
+
+/** Like `networks`, but also takes the word for the default viewers. */
+export function viewers(value: string, previous: readonly string[] = []): readonly string[] {
+  if (previous.length >= MAX_VIEWERS) {
+    throw new InvalidArgumentError(`Give at most ${MAX_VIEWERS} viewers, or use --viewer-token-file.`);
+  }
+  return value === LOCAL_VIEWERS ? [...previous, value] : networks(value, previous);
 }
 
 /** Collects the values of a repeatable option. */

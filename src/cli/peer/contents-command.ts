@@ -1,20 +1,22 @@
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { defaultPeerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
+import type { CommandError } from '../command-error.ts';
 import { positiveCount } from '../options/option-values.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
 import {
   clusterChoice,
+  instanceBeside,
   type TrackerClientOptions,
-  trackerClientCommand,
   trackerToAsk,
 } from '../tracker-client/client-options.ts';
+import { readableInstance, readingCommand } from '../tracker-client/read-access.ts';
 import { CONTENT_COLUMNS, contentLines, type Listed } from './content-lines.ts';
 
 /** A longer list is printed as several tables, so that it needs little memory and begins soon. */
 const MAX_TABLE_ROWS = 10_000;
 
 export function contentsCommand() {
-  return trackerClientCommand('contents')
+  return readingCommand('contents')
     .description('List the files and folders that are shared on this network')
     .option('--limit <n>', 'Print at most this many (default: all)', positiveCount)
     .option('--no-local-discovery', 'List only what the tracker knows; do not ask the machines of this network')
@@ -39,9 +41,14 @@ export function contentsCommand() {
         if (rows.length >= MAX_TABLE_ROWS) printTable();
         printed += contents.length;
       };
-      const pages = tracker ? (await import('./content-pages.ts')).contentPages(tracker, limit) : [];
-      for await (const contents of pages) {
-        print(nearby ? contents.map(nearby.annotated) : contents);
+      const readable = tracker && (await readableInstance(tracker, options, await instanceBeside(tracker, options)));
+      const pages = readable ? (await import('./content-pages.ts')).contentPages(readable, limit) : [];
+      try {
+        for await (const contents of pages) print(nearby ? contents.map(nearby.annotated) : contents);
+      } catch (error) {
+        const { code, message } = error as CommandError;
+        if (code !== 'UNAUTHORIZED' || !nearby?.contents.length) throw error;
+        printError(`swarmkeeper: only the machines of this network are listed, because ${message}`);
       }
       print(nearby?.rest().slice(0, limit - printed) ?? []);
       printTable();

@@ -1,11 +1,15 @@
+import type { LookupAddress } from 'node:dns';
+import { lookup } from 'node:dns/promises';
 import type { IncomingMessage } from 'node:http';
 import type { z } from 'zod';
-import { ErrorSchema } from '../../api/schemas.ts';
-import { authority } from '../../net/address.ts';
+import { CallerSchema, ErrorSchema } from '../../api/schemas.ts';
+import { authority, isLoopback } from '../../net/address.ts';
+import { isOwnAddress } from '../../net/address-kind.ts';
 import { type HttpReply, type HttpRequest, httpRequest } from '../../net/http/http-client.ts';
 import { readBody } from '../../net/http/reply-body.ts';
 import { readEvents } from '../../net/http/server-sent-events.ts';
 import { withTimeLimits } from '../../net/http/time-limits.ts';
+import { type RunTokens, readRunFile } from '../../net/run-file.ts';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { CommandError } from '../command-error.ts';
@@ -25,9 +29,9 @@ export interface AskOptions {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** Sent as JSON. */
   readonly body?: object;
-  /** Sent with the request, for changes that require it. */
+  /** Without one here or in the address, a refused request is repeated with the token of the user's own instance. */
   readonly adminToken?: string | undefined;
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
 }
 
 /**
@@ -73,7 +77,7 @@ export async function askText(address: TrackerAddress, path: string, options: As
  * @throws {CommandError} as `askApi`
  */
 export async function* askEvents(address: TrackerAddress): AsyncGenerator<{ event: string; data: unknown }> {
-  const response = await openStream(address, '/api/v1/events', { accept: 'text/event-stream' });
+  const response = await openStream(address, '/api/v1/events', { headers: { accept: 'text/event-stream' } });
   try {
     for await (const { event, json } of readEvents(response.setEncoding('utf8')))
       yield { event, data: parseJson(json) };
@@ -94,61 +98,90 @@ export async function askFile(
   { adminToken, timeoutMs }: Pick<AskOptions, 'adminToken' | 'timeoutMs'>,
 ): Promise<IncomingMessage> {
   const at = formatTracker(address);
-  const headers = adminToken === undefined ? {} : { authorization: `Bearer ${adminToken}` };
-  const response = await openStream(address, path, headers, timeoutMs);
+  const response = await openStream(address, path, { adminToken, timeoutMs });
   const problem = `the tracker at ${at} has sent nothing for ${SILENCE_MS / 1_000} seconds: ask another instance`;
   return response.setTimeout(SILENCE_MS, () => response.destroy(new CommandError('UNREACHABLE', problem)));
 }
 
-/** Returns a successful reply as soon as it begins. */
-async function openStream(
-  address: TrackerAddress,
-  path: string,
-  headers: Readonly<Record<string, string>>,
-  timeoutMs = TIMEOUT_MS,
-): Promise<IncomingMessage> {
-  const at = formatTracker(address);
-  const { status, response, body } = await within(address, timeoutMs, async (request) => {
-    const reply = await request(path, { headers });
-    const body = reply.status === 200 ? '' : (await readBody(reply.response, MAX_ANSWER_BYTES)).toString();
-    return { ...reply, body };
-  });
-  if (status === 200) return response;
-  if (isUnknownHost({ status, body }) && headers.host === undefined) {
-    return await openStream(address, path, { ...headers, host: KNOWN_HOST }, timeoutMs);
-  }
-  throw errorIn(at, { status, body });
+/** The tokens that an instance has left for its user, and the address of this machine at which it listens. */
+export interface OwnInstance extends RunTokens {
+  readonly at: LookupAddress;
 }
 
-async function ask(address: TrackerAddress, path: string, options: AskOptions): Promise<Answer> {
-  const answer = await send(address, path, options);
-  return isUnknownHost(answer) ? await send(address, path, options, KNOWN_HOST) : answer;
+/** Returns the tokens of an instance on this machine; undefined unless this user runs it, or is root. */
+export async function ownTokens(address: TrackerAddress, timeoutMs?: number): Promise<OwnInstance | undefined> {
+  const found = await lookup(address.host, { all: true }).catch(() => []);
+  for (const at of found.filter((each) => isLoopback(each.address) || isOwnAddress(each.address))) {
+    const asking = send(address, '/api/v1/caller', { at, timeoutMs, headers: { host: KNOWN_HOST } });
+    const answer = await asking.catch(() => undefined);
+    const file = answer && CallerSchema.safeParse(parseJson(answer.body)).data?.runFile;
+    const tokens = file ? await readRunFile(file, { host: at.address, port: address.port }) : undefined;
+    if (tokens !== undefined) return { ...tokens, at };
+  }
+  return undefined;
+}
+
+/** Returns a successful reply as soon as it begins. */
+async function openStream(address: TrackerAddress, path: string, options: SendOptions): Promise<IncomingMessage> {
+  const answer = await ask(address, path, { ...options, isStream: true });
+  if (answer.status === 200) return answer.response;
+  throw errorIn(formatTracker(address), answer);
+}
+
+/** By host and port, so that a command with many requests looks for its token only once. */
+const ownInstances = new Map<string, OwnInstance>();
+
+async function ask(address: TrackerAddress, path: string, options: SendOptions): Promise<Answer> {
+  const given = options.adminToken ?? address.token;
+  const key = authority(address.host, address.port);
+  const asOwner = (own: OwnInstance) => send(address, path, { ...options, adminToken: own.runToken, at: own.at });
+  const known = given === undefined ? ownInstances.get(key) : undefined;
+  let answer = await (known ? asOwner(known) : send(address, path, { ...options, adminToken: given }));
+  if (codeIn(answer) === 'UNKNOWN_HOST') {
+    const headers = { ...options.headers, host: KNOWN_HOST };
+    answer = await send(address, path, { ...options, adminToken: given, headers });
+  }
+  // Visitors behind a proxy on this machine share its address, and their wrong tokens block it.
+  const isRefused = codeIn(answer) === 'TOO_MANY_TRIES' || (codeIn(answer) === 'UNAUTHORIZED' && given === undefined);
+  const own = isRefused ? await ownTokens(address, options.timeoutMs) : undefined;
+  if (own === undefined) return answer;
+  ownInstances.set(key, own);
+  return await asOwner(own);
 }
 
 /** An instance refuses host names that it does not know, to protect browsers. This is no browser, so it may ask again with this name. */
 const KNOWN_HOST = 'localhost';
 
+interface SendOptions extends AskOptions {
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The only address of the host to connect to. */
+  readonly at?: LookupAddress;
+  /** Whether the caller reads the body of a successful reply. */
+  readonly isStream?: boolean;
+}
+
 interface Answer {
   readonly status: number;
   readonly body: string;
+  readonly response: IncomingMessage;
 }
 
-function isUnknownHost({ status, body }: Answer): boolean {
-  return status === 403 && ErrorSchema.safeParse(parseJson(body)).data?.error.code === 'UNKNOWN_HOST';
+function codeIn({ status, body }: Answer): string | undefined {
+  return status < 400 ? undefined : ErrorSchema.safeParse(parseJson(body)).data?.error.code;
 }
 
-/** @param host for the header; by default that of the address */
-function send(address: TrackerAddress, path: string, options: AskOptions, host?: string): Promise<Answer> {
-  const { method, adminToken, timeoutMs = TIMEOUT_MS } = options;
+function send(address: TrackerAddress, path: string, options: SendOptions): Promise<Answer> {
+  const { method, adminToken, at, isStream, timeoutMs = TIMEOUT_MS } = options;
   const body = options.body && Buffer.from(JSON.stringify(options.body));
   const headers = {
+    ...options.headers,
     ...(adminToken !== undefined && { authorization: `Bearer ${adminToken}` }),
-    ...(host !== undefined && { host }),
     ...(body !== undefined && { 'content-type': 'application/json' }),
   };
-  return within(address, timeoutMs, async (request) => {
+  return within(address, at, timeoutMs, async (request) => {
     const { status, response } = await request(path, { method, headers, body });
-    return { status, body: (await readBody(response, MAX_ANSWER_BYTES)).toString() };
+    const text = isStream && status === 200 ? '' : (await readBody(response, MAX_ANSWER_BYTES)).toString();
+    return { status, body: text, response };
   });
 }
 
@@ -157,19 +190,20 @@ type Request = (path: string, options: Omit<HttpRequest, 'signal'>) => Promise<H
 /** Runs a request under a time limit. @throws {CommandError} UNREACHABLE, UNTRUSTED, NOT_A_TRACKER */
 async function within<Result>(
   address: TrackerAddress,
+  only: LookupAddress | undefined,
   timeoutMs: number,
   work: (request: Request) => Promise<Result>,
 ): Promise<Result> {
   const at = formatTracker(address);
   const origin = `${address.isHttps ? 'https' : 'http'}://${authority(address.host, address.port)}`;
   // Plain HTTP never uses a proxy, which could read its tokens.
-  const proxies = address.isHttps && (await import('./tracker-proxy.ts'));
-  const proxy = await proxies?.trackerProxy(new URL(origin));
+  const proxies = address.isHttps && only === undefined && (await import('./tracker-proxy.ts'));
+  const proxy = proxies ? await proxies.trackerProxy(new URL(origin)) : undefined;
   try {
     return await withTimeLimits(Scope.root(), { timeoutMs }, (signal) =>
       work((path, options) => {
         const url = new URL(origin + path);
-        const guard = async () => await proxy?.route(signal);
+        const guard = async () => (only ? { addresses: [only] } : await proxy?.route(signal));
         return httpRequest({ url }, { ...options, signal, guard, verifiesUrlHost: true });
       }),
     );
@@ -188,7 +222,7 @@ async function within<Result>(
 }
 
 /** Returns the error for a reply that is not the expected one. */
-function errorIn(at: string, { status, body }: Answer): CommandError {
+function errorIn(at: string, { status, body }: Pick<Answer, 'status' | 'body'>): CommandError {
   const { data } = ErrorSchema.safeParse(parseJson(body));
   if (data) return new CommandError(data.error.code, `the tracker at ${at} replied: ${data.error.message}`);
   if (!PROXY_FAILURES.has(status)) return notATracker(at);

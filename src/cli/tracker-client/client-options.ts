@@ -86,7 +86,7 @@ export async function trackerToAsk(
 
 /**
  * Like `trackerToAsk`, but prefers an instance on this machine to a master elsewhere. Every instance passes changes on to its master,
- * and accepts them from its own machine without an admin token.
+ * and its own user needs no option for that.
  */
 export async function trackerToChange(options: SearchOptions): Promise<TrackerAddress> {
   const found = await trackerToAsk(options);

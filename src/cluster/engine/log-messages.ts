@@ -131,6 +131,8 @@ export interface LogThreadCalls {
   connect(port: MessagePort): void;
   /** Tells the members where clients reach this instance. */
   describe(clientPort: number): void;
+  /** Replaces this instance's `MemberStatus.rules`. */
+  shareRules(rules: string): void;
 }
 
 export interface OpenedLog {

@@ -12,6 +12,8 @@ export interface LogChoices {
   readonly name: string;
   /** See `MemberStatus.launch`. */
   readonly launch?: string | undefined;
+  /** See `MemberStatus.rules`. `RunningLog.shareRules` replaces them. */
+  readonly rules?: string | undefined;
   /** How the members reach each other. With etcd they still forward requests, and notice the death of the master. */
   readonly network: MemberNetwork;
   /** The size of the log kept for members that were offline. A member that missed more gets a snapshot. */

@@ -6,7 +6,7 @@ import { decodeProfiles, encodeProfiles, MAX_PROFILES, type MemberProfile } from
 import type { ProfileFile } from './profile-file.ts';
 
 /**
- * Remembers the name and address of each member, and how it was started. Each instance stores all the profiles that it knows, and sends
+ * Remembers the name and address of each member, how it was started, and its rules of access. Each instance stores all the profiles that it knows, and sends
  * them to the others. So a dead member is still known after a restart, and on machines that joined after its death.
  *
  * Profiles are not in the log: they are needed most when there is no majority, and older releases need not understand them.
@@ -61,12 +61,14 @@ export class MemberProfiles {
     }
   }
 
-  #isNews({ id, boot, launch }: MemberProfile): boolean {
+  #isNews({ id, boot, launch, rules }: MemberProfile): boolean {
     // A connected member speaks for itself. Its count of runs may even have fallen, if its disk was restored.
     if (this.#transport.peers().some(({ incarnation }) => incarnation.member === id)) return false;
     const known = this.#known.get(id);
     if (known === undefined || boot > known.boot) return true;
-    return boot === known.boot && known.launch === undefined && launch !== undefined;
+    const bringsLaunch = known.launch === undefined && launch !== undefined;
+    const bringsRules = known.rules === undefined && rules !== undefined;
+    return boot === known.boot && (bringsLaunch || bringsRules);
   }
 
   /** Keepalives also describe the members of releases before 0.6.0, which send no profiles. */
@@ -77,8 +79,10 @@ export class MemberProfiles {
     if (state !== 'alive' && known !== undefined) return;
     // Another run may have been started in another way.
     const launch = known?.boot === boot ? known.launch : undefined;
+    // The rules stay in force until the new run has sent its own.
+    const rules = known?.rules;
     const { name, clientPort } = keepalive;
-    this.#known.set(id, { id, boot, name, address: peer.host, clientPort, memberPort: peer.port, launch });
+    this.#known.set(id, { id, boot, name, address: peer.host, clientPort, memberPort: peer.port, launch, rules });
   }
 
   /** Forgets the oldest first. */

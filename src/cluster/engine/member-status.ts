@@ -19,6 +19,7 @@ export interface SelfView {
   readonly clientPort: number;
   readonly memberPort: number;
   readonly launch: string | undefined;
+  readonly rules: string | undefined;
   readonly role: Role;
   readonly term: number;
   readonly master: MemberId | null;
@@ -105,6 +106,7 @@ function ownStatus(self: SelfView, voter: boolean): MemberStatus {
     clientPort: self.clientPort,
     memberPort: self.memberPort,
     launch: self.launch,
+    rules: self.rules,
     role: self.role,
     voter,
     alive: true,
@@ -136,6 +138,7 @@ function otherStatus(
     clientPort: keepalive?.clientPort ?? profile?.clientPort ?? 0,
     memberPort: view?.peer.port ?? profile?.memberPort ?? 0,
     launch: profile?.launch,
+    rules: profile?.rules,
     // The last keepalive of a dead master no longer shows its role.
     role: id === self.master ? 'master' : restingRole(alive ? keepalive?.role : undefined, voter),
     voter,

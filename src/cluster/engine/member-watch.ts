@@ -38,6 +38,8 @@ export interface MemberWatchOptions {
   readonly folder: string;
   /** See `MemberStatus.launch`. */
   readonly launch: string | undefined;
+  /** See `MemberStatus.rules`. */
+  readonly rules: string | undefined;
   /** Returns the content of this instance's keepalives. */
   readonly describe: () => Keepalive;
   /** Passes messages of the members, and changes of their state, to the core. */
@@ -70,6 +72,8 @@ export class MemberWatch {
   readonly profiles: MemberProfiles;
   /** How this instance was started; see `MemberStatus.launch`. */
   readonly launch: string | undefined;
+  /** Those of this instance; see `MemberStatus.rules`. The next `update` sends them to the others. */
+  rules: string | undefined;
   readonly #options: MemberWatchOptions;
   readonly #profileFile: ProfileFile;
   readonly #faultTolerance: FaultTolerance;
@@ -82,6 +86,7 @@ export class MemberWatch {
     this.#options = options;
     const { transport, folder, launch, describe, graceMs = 0, logger } = options;
     this.launch = (launch?.length ?? 0) > MAX_LAUNCH_LENGTH ? undefined : launch;
+    this.rules = options.rules;
     this.#profileFile = new ProfileFile(folder, logger);
     this.profiles = new MemberProfiles(transport, this.#profileFile);
     this.contacts = new MemberContacts(transport);
@@ -101,6 +106,7 @@ export class MemberWatch {
         this.#options.onConnected(peer);
         this.contacts.connected(peer);
         this.profiles.connected(peer);
+        this.#options.onChange();
         this.#others.left(peer.host, peer.port);
         this.meet();
       },
@@ -165,6 +171,7 @@ export class MemberWatch {
       clientPort,
       memberPort: transport.port,
       launch: this.launch,
+      rules: this.rules,
     };
     this.profiles.update(own, [...voters, ...learners], this.view());
     this.#warnOfForeignMember();
@@ -264,6 +271,7 @@ export class MemberWatch {
           return;
         case KIND_PROFILES:
           this.profiles.heard(from, body);
+          this.#options.onChange();
           return;
         case KIND_ECHO:
           this.#roundTrips.heard(from, body, this.#options.now());

@@ -12,10 +12,13 @@ export interface MemberProfile {
   readonly memberPort: number;
   /** See `MemberStatus.launch`. */
   readonly launch: string | undefined;
+  /** See `MemberStatus.rules`. */
+  readonly rules: string | undefined;
 }
 
 /** A longer description of a launch is left out. */
 export const MAX_LAUNCH_LENGTH = 16_384;
+const MAX_RULES_LENGTH = 65_536;
 /** More than a cluster has members. */
 export const MAX_PROFILES = 64;
 
@@ -34,8 +37,8 @@ export function decodeProfiles(text: string): MemberProfile[] | undefined {
   if (!Array.isArray(profiles) || profiles.length > MAX_PROFILES || !profiles.every(isProfile)) {
     throw new MalformedError('invalid profiles of members');
   }
-  return profiles.map(({ id, boot, name, address, clientPort, memberPort, launch }) => {
-    return { id, boot, name, address, clientPort, memberPort, launch };
+  return profiles.map(({ id, boot, name, address, clientPort, memberPort, launch, rules }) => {
+    return { id, boot, name, address, clientPort, memberPort, launch, rules };
   });
 }
 
@@ -51,12 +54,13 @@ function parse(text: string): Record<string, unknown> {
 }
 
 function isProfile(value: Partial<Record<keyof MemberProfile, unknown>> | null): value is MemberProfile {
-  const { id, boot, name, address, clientPort, memberPort, launch = '' } = value ?? {};
+  const { id, boot, name, address, clientPort, memberPort, launch = '', rules = '' } = value ?? {};
   return (
     [id, name, address].every((each) => isText(each, MAX_TEXT_LENGTH)) &&
     [clientPort, memberPort].every((each) => isCount(each, 65_535)) &&
     isCount(boot, Number.MAX_SAFE_INTEGER) &&
-    isText(launch, MAX_LAUNCH_LENGTH)
+    isText(launch, MAX_LAUNCH_LENGTH) &&
+    isText(rules, MAX_RULES_LENGTH)
   );
 }
 

@@ -49,6 +49,11 @@ export class RunningLog {
     this.#thread.tell('describe', clientPort);
   }
 
+  /** Replaces this instance's `MemberStatus.rules`. */
+  shareRules(rules: string): void {
+    this.#thread.tell('shareRules', rules);
+  }
+
   /** Commits the proposals that have arrived, checkpoints the files and ends the thread. Can be called twice. */
   close(): Promise<void> {
     return this.#thread.end();

@@ -116,6 +116,7 @@ export class EtcdEngine implements LogEngine {
       transport,
       folder: options.folder,
       launch: options.launch,
+      rules: options.rules,
       describe: () => this.#status.keepalive(),
       onEvent: (event) => {
         if (event.type === 'died') this.#mastership.died(event.member, event.boot);
@@ -232,6 +233,11 @@ export class EtcdEngine implements LogEngine {
   /** Sets the port that clients use to reach this instance. */
   describe(clientPort: number): void {
     this.#status.clientPort = clientPort;
+    this.#showStatus();
+  }
+
+  shareRules(rules: string): void {
+    this.#members.rules = rules;
     this.#showStatus();
   }
 

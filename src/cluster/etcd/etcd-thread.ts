@@ -70,6 +70,7 @@ async function run(options: EtcdLogOptions): Promise<void> {
       opened: () => ({ identity: file.identity, memberPort: transport.port }),
       connect: (port) => server.connect(port),
       describe: (clientPort) => engine.describe(clientPort),
+      shareRules: (rules) => engine.shareRules(rules),
     },
     async () => {
       server.drain();

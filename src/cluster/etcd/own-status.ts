@@ -65,6 +65,7 @@ export class OwnStatus {
       host: transport.host,
       memberPort: transport.port,
       launch: members.launch,
+      rules: members.rules,
       master: this.#isCutOff ? null : (mastership.master ?? null),
       byOrder: mastership.isByOrder,
       earlierCluster: members.earlierCluster(identity.clusterUuid),

@@ -57,6 +57,7 @@ async function run(options: RaftLogOptions): Promise<void> {
       opened: () => ({ identity, memberPort: transport.port }),
       connect: (port) => server.connect(port),
       describe: (clientPort) => engine.describe(clientPort),
+      shareRules: (rules) => engine.shareRules(rules),
     },
     async () => {
       server.drain();

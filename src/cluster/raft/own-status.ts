@@ -84,6 +84,7 @@ export class OwnStatus {
       host: transport.host,
       memberPort: transport.port,
       launch: members.launch,
+      rules: members.rules,
       master: core?.master ?? null,
       byOrder: core?.byOrder ?? false,
       earlierCluster: id === undefined ? undefined : members.earlierCluster(id),

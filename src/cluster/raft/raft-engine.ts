@@ -116,6 +116,7 @@ export class RaftEngine implements LogEngine {
       transport,
       folder: options.folder,
       launch: options.launch,
+      rules: options.rules,
       describe: () => this.#status.keepalive(),
       onEvent: (event) => this.#step(event),
       onChange: () => {
@@ -211,6 +212,11 @@ export class RaftEngine implements LogEngine {
   describe(clientPort: number): void {
     this.#status.clientPort = clientPort;
     this.#server.setStatus(this.status());
+  }
+
+  shareRules(rules: string): void {
+    this.#members.rules = rules;
+    this.#showStatus();
   }
 
   status(): ClusterStatus {

@@ -185,7 +185,13 @@ export class Directory {
     const hasCluster = await this.#cluster.answersNow(ELECTION_MS - this.#cluster.aloneMs);
     if (!hasCluster) return await mergedPage(query, nearby, nearby, undefined);
     list.unlisted ??= this.#unknownToCluster(nearby);
-    return await mergedPage(query, nearby, await list.unlisted, (part) => this.#cluster.search(part));
+    try {
+      return await mergedPage(query, nearby, await list.unlisted, (part) => this.#cluster.search(part));
+    } catch (error) {
+      // A tracker that hides its list from this machine must not hide the neighbours too.
+      if ((error as TrackerError).code !== 'REFUSED' || nearby.length === 0) throw error;
+      return await mergedPage(query, nearby, nearby, undefined);
+    }
   }
 
   /** Returns undefined if only the cluster counts. @throws {TrackerError} STOPPED */

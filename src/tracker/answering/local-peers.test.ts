@@ -4,11 +4,11 @@ import { otherMember } from '../../../test/harness/memory-tracker.ts';
 import { ANNOUNCE_IP, encodeAnnounceRequest } from '../../bittorrent/bep15.ts';
 import { readCompactPeers } from '../../bittorrent/compact-peers.ts';
 import { formatIp, parseIp } from '../../net/address.ts';
+import { ROUTES_MS, Routers } from '../../net/routers.ts';
 import { DatagramSlots, ENDPOINT_ADDRESS } from '../../net/udp/datagram-slots.ts';
 import { SwarmTable } from '../swarms/swarm-table.ts';
 import { Announce } from './announce.ts';
 import { LocalPeers } from './local-peers.ts';
-import { ROUTES_MS, Routers } from './routers.ts';
 
 function announceFrom(host: string): Announce {
   const announce = new Announce();

@@ -2,10 +2,10 @@ import { ANNOUNCE_IP, classifyRequest, REQUEST_ANNOUNCE } from '../../bittorrent
 import type { ClusterStatus } from '../../cluster/replicated-log.ts';
 import { type AddressFamily, IPV4_BYTES, IPV6_BYTES, parseIp } from '../../net/address.ts';
 import { isOwnAddress } from '../../net/address-kind.ts';
+import { Routers } from '../../net/routers.ts';
 import { type DatagramSlots, ENDPOINT_ADDRESS, ENDPOINT_BYTES } from '../../net/udp/datagram-slots.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import type { Announce } from './announce.ts';
-import { Routers } from './routers.ts';
 
 /**
  * Gives clients usable addresses of the peers on the tracker's own machines and in its own network.

@@ -9,6 +9,7 @@ import type { PeerStore } from '../swarms/peer-store.ts';
 import { type Announce, LOTS } from './announce.ts';
 import { LocalPeers } from './local-peers.ts';
 import type { LogGroups } from './log-group.ts';
+import { Namers } from './namers.ts';
 import { Newcomers } from './newcomers.ts';
 import { LOG, PeerLookup, TOUCH } from './peer-lookup.ts';
 import { Publications } from './publications.ts';
@@ -29,6 +30,7 @@ export class PeerInfoSender extends PeerLookup {
   readonly #room: TableRoom;
   readonly #feed: RenewalFeed;
   readonly #quota: SourceQuota;
+  readonly #namers: Namers;
   readonly #downloads = new RecentDownloads();
   readonly #publications = new Publications();
   readonly #newcomers = new Newcomers();
@@ -42,6 +44,7 @@ export class PeerInfoSender extends PeerLookup {
     this.#counters = options.counters;
     this.#room = options.room;
     this.#feed = options.feed;
+    this.#namers = options.namers ?? new Namers();
     this.#quota = new SourceQuota(options.groups, options.serving.sourceLimits);
   }
 
@@ -66,6 +69,12 @@ export class PeerInfoSender extends PeerLookup {
 
     // Port 0 means that the client accepts no connections. It can connect to others, but they need not know of it.
     if (announce.addressWords[store.stride - 1] === 0) return ANSWER;
+
+    const describesContent = this.bringsName(announce) || announce.publication !== undefined;
+    if (describesContent && !this.#namers.has(announce)) {
+      announce.name = undefined;
+      announce.publication = undefined;
+    }
 
     const isUnderWay = underWay.hasPeer(announce.addressWords, 0, store.stride);
     const isNew = slot < 0;
@@ -204,6 +213,7 @@ export interface PeerInfoSenderOptions {
   readonly counters: Counters;
   readonly serving: ServingSettings;
   readonly localPeers?: LocalPeers;
+  readonly namers?: Namers;
   readonly room: TableRoom;
   readonly feed: RenewalFeed;
 }

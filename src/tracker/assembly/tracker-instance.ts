@@ -300,6 +300,14 @@ export class TrackerInstance implements Tracker {
     return this.#parts.serve.thread.call('limit', limits);
   }
 
+  shareRules(rules: string): void {
+    this.#parts.log.shareRules(rules);
+  }
+
+  allowNames(networks: readonly string[]): void {
+    this.#parts.serve.thread.tell('allowNames', networks);
+  }
+
   answerHttp(...parameters: Parameters<Tracker['answerHttp']>) {
     return this.#parts.serve.answerHttp(...parameters);
   }

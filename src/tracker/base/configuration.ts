@@ -72,6 +72,9 @@ export interface StoringSettings {
   readonly memoryBytes: number;
 }
 
+/** As a viewer, this word stands for those who may read by default: this machine and private addresses. */
+export const LOCAL_VIEWERS = 'local';
+
 export const LONGEST_TABLES_WAIT_MS = 1_800_000;
 
 /** How many peers one source may have in the table. A source is an IPv4 address or an IPv6 /64 network. */
@@ -101,6 +104,7 @@ export interface HttpsSettings {
 export const DEFAULTS = {
   member: {
     launch: undefined,
+    rules: undefined,
     expect: 1,
     mayFound: true,
     commit: 'majority',

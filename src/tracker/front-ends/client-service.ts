@@ -4,6 +4,7 @@ import { type SharedStall, StallWatch } from '../../runtime/threads/stall-watch.
 import { LateDatagrams } from '../answering/late-announces.ts';
 import { LocalPeers } from '../answering/local-peers.ts';
 import { LogGroups } from '../answering/log-group.ts';
+import { Namers } from '../answering/namers.ts';
 import { PeerInfoSender, type PeerInfoSenderOptions } from '../answering/peer-info-sender.ts';
 import { forEachTouch } from '../answering/reader-touches.ts';
 import { RenewalFeed } from '../answering/renewal-feed.ts';
@@ -26,6 +27,7 @@ export class ClientService {
   readonly http: HttpHandler;
   readonly admin: AdminRequests;
   readonly localPeers: LocalPeers;
+  readonly namers = new Namers();
   readonly room: TableRoom;
   readonly #feed: RenewalFeed;
   readonly #log: ReplicatedLog;
@@ -54,7 +56,8 @@ export class ClientService {
     this.localPeers = localPeers;
     this.room = new TableRoom(state, shortages);
     this.#feed = new RenewalFeed(log, state);
-    const sender = new PeerInfoSender({ ...options, groups, localPeers, room: this.room, feed: this.#feed });
+    const { namers, room } = this;
+    const sender = new PeerInfoSender({ ...options, groups, localPeers, namers, room, feed: this.#feed });
     const privateGate = new PrivateGate({ ...options, sender, groups, tablesAreBehind: shortages.tablesAreBehind });
     const common = { state, sender, privateGate, groups, counters };
     const late = new LateDatagrams(this.#stalls, state.users, counters);

@@ -4,7 +4,6 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { DumpFormat } from '../../../tracker/db-manager/dumps/dump-formats.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
 import type { AddressOf } from '../../access/client-address.ts';
-import type { ReadAccess } from '../../access/read-access.ts';
 import { sourceOf } from '../../access/request-limits.ts';
 import { ApiError } from '../../api-errors.ts';
 
@@ -27,23 +26,28 @@ export class DumpSender {
   /** The full scrapes that clients have asked for, and their bytes. */
   readonly fullScrapes = { count: 0, bytes: 0 };
   readonly #tracker: Pick<Tracker, 'dump' | 'isPrivate'>;
-  readonly #readers: ReadAccess;
+  readonly #check: (request: FastifyRequest) => void;
   readonly #addressOf: AddressOf;
   /** The source of each running download. */
   readonly #running = new Map<FastifyRequest, string>();
 
-  constructor(tracker: Pick<Tracker, 'dump' | 'isPrivate'>, addressOf: AddressOf, readers: ReadAccess) {
-    this.#readers = readers;
+  /** @param check throws if the caller may not read a private tracker */
+  constructor(
+    tracker: Pick<Tracker, 'dump' | 'isPrivate'>,
+    addressOf: AddressOf,
+    check: (request: FastifyRequest) => void,
+  ) {
+    this.#check = check;
     this.#tracker = tracker;
     this.#addressOf = addressOf;
   }
 
-  /** @throws {ApiError} TOO_MANY, or as `ReadAccess.requireTrust` */
+  /** @throws {ApiError} TOO_MANY, or as `check` */
   async send(request: FastifyRequest, reply: FastifyReply, wish: DumpWish): Promise<FastifyReply> {
     if (!wish.isFresh) this.#admit(request, reply);
     const { chunks, plainBytes } = await this.#tracker.dump(wish.format, wish.isFresh ?? false);
     // The tracker may have turned out to be private meanwhile.
-    if (this.#tracker.isPrivate) await this.#readers.requireTrust(request);
+    if (this.#tracker.isPrivate) this.#check(request);
     const isGzipped = wish.isGzipped || acceptsGzip(request.headers['accept-encoding']);
     const bytes = isGzipped ? chunks.reduce((sum, { length }) => sum + length, 0) : plainBytes;
     if (wish.format === 'scrape') {

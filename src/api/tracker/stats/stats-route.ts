@@ -1,37 +1,30 @@
-import type { FastifyPluginAsync, FastifyRequest } from 'fastify';
+import type { FastifyPluginAsync } from 'fastify';
 import { programVersion } from '../../../runtime/program-version.ts';
 import type { DumpFormat } from '../../../tracker/db-manager/dumps/dump-formats.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
-import type { ReadAccess } from '../../access/read-access.ts';
 import { ApiError } from '../../api-errors.ts';
-import { isBrowser } from '../announce-routes.ts';
+import type { Guard } from '../access/guard.ts';
 import type { DumpSender } from './send-dump.ts';
 import { STATS_MODES } from './stats-text.ts';
 
 export interface StatsOptions {
   readonly path: string;
-  /** Whether strangers may have lists of all contents. */
+  /** Whether every viewer may have lists of all contents. */
   readonly hasFullScrape: boolean;
   /** Whether those lists are compressed also for clients that do not ask for it. */
   readonly isAlwaysGzipped: boolean;
   readonly dumps: DumpSender;
-  readonly readers: ReadAccess;
-  /** Refuses clients that may not read, and unknown host names. */
-  readonly mayRead: (request: FastifyRequest) => Promise<void>;
+  readonly guard: Guard;
 }
 
 /** `GET /stats` as opentracker has it, for the monitoring and the scripts that operators already have. */
 export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPluginAsync {
-  const { path, hasFullScrape, isAlwaysGzipped, dumps, readers, mayRead } = options;
+  const { path, hasFullScrape, isAlwaysGzipped, dumps, guard } = options;
   return async (app) => {
     app.get(path, { schema: { hide: true }, exposeHeadRoute: false }, async (request, reply) => {
       const query = new URLSearchParams(request.url.split('?')[1]);
       const mode = query.get('mode') ?? 'peer';
       const format = STATS_MODES.get(mode);
-      // Monitoring asks under the tracker's public name. Unknown names are a danger only in browsers, where a page of another site can use one.
-      // Such a page can change the browser's name, so for lists of contents even a language is suspect.
-      const mayBePage = isBrowser(request.headers) || (format === undefined && 'accept-language' in request.headers);
-      await (mayBePage ? mayRead(request) : readers.check(request));
       if (format !== undefined) {
         const stats = {
           ...tracker.metrics(),
@@ -44,11 +37,11 @@ export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPlug
       }
       if (mode === 'top10' || mode === 'top100') return dumps.send(request, reply, { format: mode });
       const wish = { format: dumpFormatOf(mode, query.get('format') ?? 'ben'), isGzipped: isAlwaysGzipped };
-      const isTrusted = await readers.isTrusted(request);
-      if (!isTrusted && !hasFullScrape) {
+      const isFresh = guard.has(request, 'named-viewer');
+      if (!isFresh && !hasFullScrape) {
         throw new ApiError(403, 'FORBIDDEN', 'without --full-scrape, only a --viewer may list all contents');
       }
-      return dumps.send(request, reply, { ...wish, isFresh: isTrusted });
+      return dumps.send(request, reply, { ...wish, isFresh });
     });
   };
 }

@@ -1,6 +1,7 @@
 import { homedir, hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import { newToken, publishToken } from '../../../api/access/local-token.ts';
+import { publishToken } from '../../../api/access/local-token.ts';
+import { newToken } from '../../../api/access/tokens.ts';
 import { leaveNote } from '../../../api/peer/client/peer-note.ts';
 import { type PeerApi, startPeerApi } from '../../../api/peer/peer-server.ts';
 import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts';

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { MAX_CONTENT_NAME_BYTES } from '../../../bittorrent/content-query.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { authority } from '../../../net/address.ts';
+import { readRunFile } from '../../../net/run-file.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { HttpReply, httpGet } from '../trackers/http-get.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
@@ -126,12 +127,9 @@ async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodTy
     const at = authority(endpoint.host, endpoint.port);
     let reply: HttpReply;
     try {
-      const limits = { maxBytes: MAX_ANSWER_BYTES, timeoutMs: API_TIMEOUT_MS, follow: refuseRedirect };
-      reply = await finder.httpGet(`http://${at}${path}`, {
-        ...limits,
-        scope: finder.scope,
-        signal: finder.signal,
-      });
+      reply = await get(finder, endpoint, path);
+      const token = reply.status === 401 ? await ownToken(finder, endpoint) : undefined;
+      if (token !== undefined) reply = await get(finder, endpoint, path, token);
     } catch (error) {
       const { code } = error as TrackerError;
       finder.forget(endpoint);
@@ -141,15 +139,36 @@ async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodTy
     const json = parseJson(reply.body);
     const answer = schema.safeParse(json);
     if (reply.status === 200 && answer.success) return answer.data;
-    const tooMany = TOO_MANY_SCHEMA.safeParse(json).data;
-    if (tooMany) throw new TrackerError('AMBIGUOUS_NAME', tooMany.error.message);
-    const behind = BEHIND_SCHEMA.safeParse(json).data;
-    if (behind) throw new TrackerError('NO_ANSWER', `${at}: ${behind.error.message}`);
+    const { code, message = '' } = ERROR_SCHEMA.safeParse(json).data?.error ?? {};
+    if (code === 'TOO_MANY_MATCHES') throw new TrackerError('AMBIGUOUS_NAME', message);
+    if (code === 'TABLES_BEHIND') throw new TrackerError('NO_ANSWER', `${at}: ${message}`);
+    if (code === 'UNAUTHORIZED') {
+      const advice =
+        'use an info hash, a magnet link or a torrent file, or ask its operator to add this machine with --viewer';
+      throw new TrackerError('REFUSED', `the tracker at ${at} does not show its list to this machine; ${advice}`);
+    }
     throw new TrackerError(
       'MALFORMED_REPLY',
       `the server at ${at} is not Swarmkeeper, or an incompatible version of it (HTTP status ${reply.status})`,
     );
   }
+}
+
+function get(
+  { httpGet, scope, signal }: InstanceFinder,
+  { host, port }: PeerEndpoint,
+  path: string,
+  token?: string,
+): Promise<HttpReply> {
+  const limits = { maxBytes: MAX_ANSWER_BYTES, timeoutMs: API_TIMEOUT_MS, follow: refuseRedirect };
+  return httpGet(`http://${authority(host, port)}${path}`, { ...limits, scope, signal, token });
+}
+
+/** Returns a token if this user runs the instance, on this machine. */
+async function ownToken(finder: InstanceFinder, endpoint: PeerEndpoint): Promise<string | undefined> {
+  const { body } = await get(finder, endpoint, '/api/v1/caller');
+  const file = CALLER_SCHEMA.safeParse(parseJson(body)).data?.runFile;
+  return file === undefined ? undefined : (await readRunFile(file, endpoint))?.runToken;
 }
 
 function parseJson(body: Uint8Array): unknown {
@@ -192,13 +211,9 @@ const FOUND_SCHEMA = PAGE_SCHEMA.extend({
   isPartial: z.boolean().optional(),
 });
 
-const TOO_MANY_SCHEMA = z.object({
-  error: z.object({ code: z.literal('TOO_MANY_MATCHES'), message: z.string().max(1_000) }),
-});
+const ERROR_SCHEMA = z.object({ error: z.object({ code: z.string(), message: z.string().max(1_000) }) });
 
-const BEHIND_SCHEMA = z.object({
-  error: z.object({ code: z.literal('TABLES_BEHIND'), message: z.string().max(1_000) }),
-});
+const CALLER_SCHEMA = z.object({ runFile: z.string() });
 
 const CLUSTER_SCHEMA = z.object({
   members: z.array(z.object({ address: z.string(), clientPort: z.int().min(0).max(65_535) })),

@@ -26,6 +26,8 @@ export interface HttpGetOptions {
   readonly follow?: ((to: URL, redirectedBy: string, signal: AbortSignal) => Promise<HostAddress[]>) | undefined;
   /** Trusted CA certificates in PEM format, instead of the system's. */
   readonly ca?: string | undefined;
+  /** For the API of an instance. */
+  readonly token?: string | undefined;
 }
 
 export interface HttpReply {
@@ -38,7 +40,7 @@ export interface HttpReply {
  * @throws {TrackerError} UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
  */
 export async function httpGet(url: string, options: HttpGetOptions): Promise<HttpReply> {
-  const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca, at, follow } = options;
+  const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca, at, follow, token } = options;
   const first = new URL(url);
   // It changes with each redirect.
   let { host } = first;
@@ -48,7 +50,8 @@ export async function httpGet(url: string, options: HttpGetOptions): Promise<Htt
       const addresses = redirectedBy === undefined ? at && [at] : await follow?.(url, redirectedBy, signal);
       return addresses && { addresses };
     };
-    const request = { signal, headers: HEADERS, maxRedirects: MAX_REDIRECTS, guard, ca };
+    const credentials = token === undefined ? undefined : { authorization: `Bearer ${token}` };
+    const request = { signal, headers: HEADERS, credentials, maxRedirects: MAX_REDIRECTS, guard, ca };
     const { status, response } = await httpRequest({ url: first }, request);
     const body = await readBody(response, maxBytes);
     const encoding = response.headers['content-encoding'] ?? 'identity';

@@ -32,6 +32,8 @@ export interface ServeCalls {
   listenAt(keys: readonly string[]): OpenFailure[];
   /** Changes the limits per client address. Peers that are listed already stay. */
   limit(limits: SourceLimits): void;
+  /** See `Tracker.allowNames`. */
+  allowNames(networks: readonly string[]): void;
   /** Answers a request that the general HTTP server has read. */
   answerHttp(request: HttpRequest, client: RemoteConnection): Outcome;
   ask(request: AdminRequest): Outcome;

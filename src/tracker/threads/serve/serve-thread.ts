@@ -139,6 +139,7 @@ function serve(parts: Running): void {
         return sockets.port;
       },
       limit: (limits) => void Object.assign(options.serving.sourceLimits, limits),
+      allowNames: (networks) => service.namers.allow(networks),
       ask: (request) => service.admin.ask(request),
       judge: (infoHashes) => verdictOf(parts.state, infoHashes),
       activity: () => parts.survey.ask(),

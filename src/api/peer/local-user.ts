@@ -2,20 +2,7 @@ import { Socket } from 'node:net';
 import type { FastifyRequest } from 'fastify';
 import { isLoopback } from '../../net/address.ts';
 import { isOwnConnection, systemShowsOwners } from '../../net/tcp/connection-owner.ts';
-import { isProxied } from './client-address.ts';
-
-/** Headers that proxies add. A proxy connects for others, whichever user runs it. */
-const PROXY_HEADERS = [
-  'forwarded',
-  'via',
-  'x-forwarded-for',
-  'x-forwarded-host',
-  'x-forwarded-proto',
-  'x-real-ip',
-  'x-client-ip',
-  'true-client-ip',
-  'cf-connecting-ip',
-];
+import { hasProxyHeaders, isProxied } from '../access/client-address.ts';
 
 /** Whether a connection belongs to this user. The result holds as long as the connection is open. */
 const known = new WeakMap<Socket, Promise<boolean>>();
@@ -25,14 +12,14 @@ export function isFromThisMachine({ socket, headers, raw }: FastifyRequest): boo
   const { remoteAddress = '', localAddress } = socket;
   if (isProxied(socket)) return false;
   // Some proxies add no header but use HTTP/1.0 by default, which browsers no longer do.
-  if (PROXY_HEADERS.some((name) => name in headers) || raw.httpVersion === '1.0') return false;
+  if (hasProxyHeaders(headers) || raw.httpVersion === '1.0') return false;
   return isLoopback(remoteAddress) || remoteAddress === localAddress;
 }
 
 /**
  * Returns whether the request comes from a program on this machine that runs as the same user as this process, or as root. Other
  * users of the machine are not trusted. Always false if the system does not reveal which user owns a connection; users there need
- * a token (`local-token.ts`).
+ * a token (`../access/local-token.ts`).
  */
 export async function isFromOwnUser(request: FastifyRequest): Promise<boolean> {
   if (!isFromThisMachine(request)) return false;

@@ -1,18 +1,9 @@
-import { authority, isLoopback } from '../../net/address.ts';
+import { isLoopback } from '../../../net/address.ts';
 
 /** The fields of a member that are used here. */
 export interface MemberAddress {
   readonly address: string;
   readonly clientPort: number;
-}
-
-/**
- * Returns the web origins of the members' pages, such as `http://192.0.2.1:6969`. In a content security policy, each also stands for
- * the same origin with `https`.
- */
-export function memberOrigins(members: readonly MemberAddress[]): string[] {
-  const known = members.filter(({ address, clientPort }) => address !== '' && clientPort !== 0);
-  return [...new Set(known.map(({ address, clientPort }) => `http://${authority(address, clientPort)}`))];
 }
 
 /**

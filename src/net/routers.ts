@@ -1,6 +1,6 @@
-import { IPV4_BYTES } from '../../net/address.ts';
-import { type DefaultRoute, defaultRoutes } from '../../net/default-routes.ts';
-import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
+import { type Clock, SYSTEM_CLOCK } from '../runtime/clock.ts';
+import { IPV4_BYTES } from './address.ts';
+import { type DefaultRoute, defaultRoutes } from './default-routes.ts';
 
 /** Routes can appear after the start, or change. Reading them takes far longer than an announce. */
 export const ROUTES_MS = 5_000;

@@ -1,0 +1,25 @@
+import { command, joined, named, type Phrase, phrase } from './phrase.ts';
+import type { ClusterWarning, KnownCluster } from './warning-types.ts';
+
+/** Names the instances whose rules of access differ. */
+export function* aboutAccess({ members, accessConflicts = [] }: KnownCluster): Iterable<ClusterWarning> {
+  const namesOf = (group: readonly string[]): Phrase =>
+    joined(members.filter(({ id }) => group.includes(id)).map(named), ' and ');
+  for (const { rule, groups } of accessConflicts) {
+    const names = joined(groups.map(namesOf), ' against ');
+    if (rule === 'release') {
+      yield {
+        kind: 'access',
+        cause: phrase`the cluster's rules of access do not apply at ${names}, because of an older release`,
+        advice: phrase`upgrade all instances`,
+      };
+    } else {
+      const options = rule === 'admin' ? command('--admin-token-file') : command('--viewer, --viewer-token-file');
+      yield {
+        kind: 'access',
+        cause: phrase`the instances have different ${rule === 'admin' ? 'admin tokens' : 'viewers'} (${names})`,
+        advice: phrase`give them the same ${options}, or give that to only one. The other instances allow only what all of these allow`,
+      };
+    }
+  }
+}

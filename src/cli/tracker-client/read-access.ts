@@ -1,0 +1,63 @@
+import { ADMIN_TOKEN_VARIABLE, adminToken, VIEWER_TOKEN_VARIABLE, viewerToken } from '../options/access-tokens.ts';
+import type { TrackerAddress } from '../options/option-values.ts';
+import type { OptionsOf } from '../options/options-of.ts';
+import { instanceBeside, trackerClientCommand, trackerToAsk } from './client-options.ts';
+
+export const ADMIN_TOKEN_OPTION = [
+  '--admin-token-file <file>',
+  `File with an admin token, for an instance that is not your own (or set ${ADMIN_TOKEN_VARIABLE})`,
+] as const;
+
+/** Creates a command that reads what an instance shows to viewers. */
+export function readingCommand(name: string) {
+  return trackerClientCommand(name)
+    .option(...ADMIN_TOKEN_OPTION)
+    .option(
+      '--viewer-token-file <file>',
+      `File with a viewer token, which is enough for reading (or set ${VIEWER_TOKEN_VARIABLE})`,
+    );
+}
+
+type ReadingOptions = OptionsOf<typeof readingCommand> & { readonly config?: string };
+
+/** Finds an instance, and a way to read it. @throws as `trackerToAsk` and `readableInstance` */
+export async function trackerToRead(options: ReadingOptions): Promise<TrackerAddress> {
+  const found = await trackerToAsk(options);
+  return await readableInstance(found, options, await instanceBeside(found, options));
+}
+
+/**
+ * Returns the instance with the user's token. If a search has found a master that refuses this machine, it returns this machine's instance.
+ * @param local from `instanceBeside`
+ * @throws {CommandError} as `adminToken`
+ */
+export async function readableInstance(
+  found: TrackerAddress,
+  options: ReadingOptions,
+  local: TrackerAddress | undefined,
+): Promise<TrackerAddress> {
+  // Anyone on the network can answer a search, so a token goes only to an instance that the user has named.
+  if (options.tracker === undefined) return local !== undefined && (await refuses(found)) ? local : found;
+  const token = await givenToken(options);
+  if (token === undefined) return found;
+  const { warnOfClearText } = await import('./clear-text.ts');
+  await warnOfClearText(found);
+  return { ...found, token };
+}
+
+/** Options come before variables, and the weaker token before the stronger one. */
+async function givenToken({ adminTokenFile, viewerTokenFile }: ReadingOptions): Promise<string | undefined> {
+  if (viewerTokenFile === undefined && adminTokenFile !== undefined) return await adminToken(adminTokenFile);
+  return (await viewerToken(viewerTokenFile)) ?? (await adminToken(undefined));
+}
+
+async function refuses(instance: TrackerAddress): Promise<boolean> {
+  const { askText } = await import('./api-client.ts');
+  return await askText(instance, '/api/v1/settings', { timeoutMs: ANSWER_MS }).then(
+    () => false,
+    ({ code }) => code === 'UNAUTHORIZED',
+  );
+}
+
+/** A master that is slower is not known to refuse, and `status` finds out by itself whether it hangs. */
+const ANSWER_MS = 3_000;

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { digestOf } from '../../src/api/access/tokens.ts';
 import type { ClusterEvent, Happening } from '../../src/cluster/cluster-event.ts';
 import type { ClusterStatus, MemberStatus } from '../../src/cluster/replicated-log.ts';
 import { LATENCY_BUCKETS } from '../../src/runtime/latency.ts';
@@ -42,6 +43,9 @@ interface StoredContent {
 /** The member ID of a `MemoryTracker`. */
 export const MEMBER_ID = '00000000-0000-4000-8000-000000000001';
 
+/** The admin token that a `MemoryTracker` has made. */
+export const OPERATOR_TOKEN = 'operator-token-of-the-test';
+
 /** Another member: by default a living slave that is up to date. */
 export function otherMember(told: Partial<MemberStatus> = {}): MemberStatus {
   return {
@@ -77,6 +81,7 @@ export class MemoryTracker implements Tracker {
       name: 'one',
       folder: '/data',
       expect: 3,
+      rules: JSON.stringify({ operator: digestOf(OPERATOR_TOKEN), isPrivate: false }),
       network: { transport: 'lan', host: '127.0.0.1', port: 0 },
     },
     listening: {

@@ -12,15 +12,17 @@ import {
   HealthSchema,
 } from '../../src/api/schemas.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { askApi } from '../../src/cli/tracker-client/api-client.ts';
+import { askApi, ownTokens } from '../../src/cli/tracker-client/api-client.ts';
+import { authority } from '../../src/net/address.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { AdmissionList, AdmissionMode } from '../../src/tracker/base/admission.ts';
 import { exchange, type HttpReply } from './raw-connection.ts';
 
-/** A client for the API of one instance. Uses a new connection for every request. */
+/** A client for the API of one instance, with the rights of its operator. Uses a new connection for every request. */
 export class TrackerApi {
   readonly #host: string;
   readonly #port: number;
+  #token: string | undefined;
 
   constructor({ host = '127.0.0.1', clientPort }: { readonly host?: string; readonly clientPort: number }) {
     this.#host = host;
@@ -66,14 +68,15 @@ export class TrackerApi {
   /** Returns a content with all its peers, or undefined if the tracker does not know it. */
   async content(infoHash: Uint8Array): Promise<ContentDetail | undefined> {
     const path = `/api/v1/contents/${formatInfoHash(infoHash)}`;
-    const first = await this.#get(path, ContentDetailSchema).catch((error: { code?: string }) => {
+    const adminToken = await this.token();
+    const first = await this.#get(path, ContentDetailSchema, adminToken).catch((error: { code?: string }) => {
       if (error.code === 'NOT_FOUND') return undefined;
       throw error;
     });
     if (first === undefined) return undefined;
     const peers = [...first.peers];
     for (let { next } = first; next !== null; ) {
-      const page = await this.#get(`${path}?after=${next}`, ContentDetailSchema);
+      const page = await this.#get(`${path}?after=${next}`, ContentDetailSchema, adminToken);
       peers.push(...page.peers);
       next = page.next;
     }
@@ -106,11 +109,30 @@ export class TrackerApi {
     return Number(value);
   }
 
-  request(method: string, path: string, body?: unknown): Promise<HttpReply> {
+  /** Returns the header with the operator's token. Release 0.8.0 has none, and needs none on its own machine. */
+  async authorization(): Promise<{ authorization?: string }> {
+    const token = await this.token();
+    return token === undefined ? {} : { authorization: `Bearer ${token}` };
+  }
+
+  async token(): Promise<string | undefined> {
+    this.#token ??= (await ownTokens({ host: this.#host, port: this.#port }))?.operatorToken;
+    return this.#token;
+  }
+
+  /** Like `fetch`, with the operator's token. */
+  async fetch(path: string, init: RequestInit = {}): Promise<Response> {
+    const headers = { ...(await this.authorization()), ...init.headers };
+    return await fetch(`http://${authority(this.#host, this.#port)}${path}`, { ...init, headers });
+  }
+
+  async request(method: string, path: string, body?: unknown): Promise<HttpReply> {
+    const { authorization } = await this.authorization();
+    const signedIn = authorization === undefined ? '' : `Authorization: ${authorization}\r\n`;
     const json = body === undefined ? '' : JSON.stringify(body);
     const headers = json === '' ? '' : `Content-Type: application/json\r\nContent-Length: ${json.length}\r\n`;
-    const head = `${method} ${path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n${headers}\r\n`;
-    return exchange(this.#port, head + json, { host: this.#host });
+    const head = `${method} ${path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n${signedIn}${headers}\r\n`;
+    return await exchange(this.#port, head + json, { host: this.#host });
   }
 
   async #change(method: string, path: string, body: unknown): Promise<void> {
@@ -118,7 +140,7 @@ export class TrackerApi {
     assert.equal(reply.status, 204, reply.body.toString());
   }
 
-  #get<Schema extends z.ZodType>(path: string, schema: Schema): Promise<z.output<Schema>> {
-    return askApi({ host: this.#host, port: this.#port }, path, schema);
+  #get<Schema extends z.ZodType>(path: string, schema: Schema, adminToken?: string): Promise<z.output<Schema>> {
+    return askApi({ host: this.#host, port: this.#port }, path, schema, { adminToken });
   }
 }

@@ -76,7 +76,7 @@ export function privateRoutes(users: PrivateApi): FastifyPluginAsyncZod {
       schema: {
         operationId: 'listContentFactors',
         tags,
-        summary: 'List the contents whose factors are not both 1, or that have a second hash',
+        summary: 'List the contents that have factors or a second hash, or are removed',
         querystring: Sha1PageQuerySchema,
         response: { 200: FactorsPageSchema, ...REFUSALS },
       },

@@ -210,8 +210,8 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       'Restrict access': {
         '--private': 'Serve only users with a passkey; see `users`',
         '--allow-list': 'Serve only the info hashes in this file',
-        '--viewer': 'Show the pages and the API only to this network',
-        '--admin-token-file': 'Require this token for every change',
+        '--viewer': 'Let only this network read the pages and API',
+        '--admin-token-file': 'Accept this token for changes',
       },
     },
   },

@@ -2,13 +2,10 @@
 
 import { signal } from '@preact/signals';
 import type { ErrorReply } from '../../../src/api/schemas.ts';
+import { token } from './token.ts';
 
 /** Origin of the API after switching to another member, e.g. `http://192.0.2.7:6969`. '' means the origin of the page. */
 export const apiOrigin = signal('');
-/** Key in sessionStorage for a token that the user typed, and in localStorage for one that came with the page's address. */
-const TOKEN_KEY = 'adminToken';
-/** The token that allows this page to change settings; '' without one. */
-export const adminToken = signal(rememberedToken());
 
 /** The server refused the request or could not be reached. */
 export class ApiFailure extends Error {
@@ -34,7 +31,12 @@ const TIMEOUT_MS = 15_000;
  * @throws {ApiFailure}
  */
 export async function getJson<T>(path: string, signal?: AbortSignal): Promise<T> {
-  return (await request('GET', path, undefined, signal)) as T;
+  return (await request('GET', path, { aborted: signal })) as T;
+}
+
+/** Does the same with a token that the page has not accepted yet. @throws {ApiFailure} */
+export async function getJsonWith<T>(path: string, otherToken: string): Promise<T> {
+  return (await request('GET', path, { otherToken })) as T;
 }
 
 /**
@@ -48,41 +50,31 @@ export async function send<T = undefined>(
   timeoutMs?: number,
   signal?: AbortSignal,
 ): Promise<T> {
-  return (await request(method, path, body, signal, timeoutMs)) as T;
+  return (await request(method, path, { body, aborted: signal, timeoutMs })) as T;
 }
 
-/** Stores the token for this tab. '' deletes it. */
-export function setAdminToken(token: string): void {
-  adminToken.value = token;
-  try {
-    localStorage.removeItem(TOKEN_KEY);
-    if (token === '') sessionStorage.removeItem(TOKEN_KEY);
-    else sessionStorage.setItem(TOKEN_KEY, token);
-  } catch {
-    // Storage is disabled, so the token lasts until the page is closed.
-  }
+/** Returns the request headers that carry a token, if there is one. */
+export function authorization(sent: string = token.peek()): Record<string, string> {
+  return sent === '' ? {} : { authorization: `Bearer ${sent}` };
 }
 
-/** Returns the request headers that carry the token, if there is one. */
-export function authorization(): Record<string, string> {
-  // Other members are a different origin, and they do not allow headers that need a CORS preflight request.
-  return adminToken.value !== '' && apiOrigin.value === '' ? { authorization: `Bearer ${adminToken.value}` } : {};
-}
-
-/** Adds the token to the path of an event stream or a link, because these requests cannot have our headers. */
+/** Adds the token to the path of a link, which cannot have our headers. */
 export function withToken(path: string): string {
-  if (adminToken.value === '') return path;
-  return `${path}${path.includes('?') ? '&' : '?'}access_token=${encodeURIComponent(adminToken.value)}`;
+  if (token.value === '') return path;
+  return `${path}${path.includes('?') ? '&' : '?'}access_token=${encodeURIComponent(token.value)}`;
 }
 
-async function request(
-  method: string,
-  path: string,
-  body: unknown,
-  aborted?: AbortSignal,
-  timeoutMs = TIMEOUT_MS,
-): Promise<unknown> {
-  const headers = authorization();
+interface RequestOptions {
+  readonly body?: unknown;
+  readonly aborted?: AbortSignal | undefined;
+  readonly timeoutMs?: number | undefined;
+  /** Instead of the page's token. */
+  readonly otherToken?: string;
+}
+
+async function request(method: string, path: string, options: RequestOptions): Promise<unknown> {
+  const { body, aborted, timeoutMs = TIMEOUT_MS, otherToken } = options;
+  const headers = authorization(otherToken);
   if (body !== undefined) headers['content-type'] = 'application/json';
   const timeout = AbortSignal.timeout(timeoutMs);
   let reply: Response;
@@ -110,19 +102,4 @@ async function failureOf(reply: Response): Promise<ApiFailure> {
   const told: ErrorReply | undefined = await reply.json().catch(() => undefined);
   const { code = 'ERROR', message = `the server replied with status ${reply.status}` } = told?.error ?? {};
   return new ApiFailure(reply.status, code, message);
-}
-
-function rememberedToken(): string {
-  try {
-    const [, brought] = /^#token=([\w-]+)$/.exec(location.hash) ?? [];
-    if (brought !== undefined) {
-      localStorage.setItem(TOKEN_KEY, brought);
-      sessionStorage.removeItem(TOKEN_KEY);
-      // Remove the token from the address bar, so that nobody copies it with the address.
-      history.replaceState(history.state, '', location.pathname + location.search);
-    }
-    return sessionStorage.getItem(TOKEN_KEY) ?? localStorage.getItem(TOKEN_KEY) ?? '';
-  } catch {
-    return '';
-  }
 }

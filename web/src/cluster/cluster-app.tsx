@@ -1,9 +1,11 @@
-import { computed } from '@preact/signals';
-import { useEffect, useState } from 'preact/hooks';
-import { ApiFailure, adminToken, getJson } from '../api/api-client.ts';
+import { computed, signal } from '@preact/signals';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { ApiFailure, getJson } from '../api/api-client.ts';
+import { token } from '../api/token.ts';
 import { useResource } from '../api/use-resource.ts';
 import { AppShell, type NavItem } from '../components/app-shell.tsx';
 import { Banner } from '../components/banner.tsx';
+import { Button } from '../components/button.tsx';
 import { ConnectionStatus } from '../components/connection-status.tsx';
 import { EmptyState } from '../components/empty-state.tsx';
 import { Page } from '../components/page.tsx';
@@ -17,8 +19,9 @@ import { ContentPage } from './contents/content-page.tsx';
 import { ContentsPage } from './contents/contents-page.tsx';
 import { HealthBanners } from './overview/health-banners.tsx';
 import { OverviewPage } from './overview/overview-page.tsx';
-import { TokenForm } from './settings/access.tsx';
 import { SettingsPage } from './settings/settings-page.tsx';
+import { signOut } from './sign-in/sign-in.ts';
+import { StrangerPage } from './sign-in/stranger-page.tsx';
 import { TablesPage } from './tables/tables-page.tsx';
 import { UserPage } from './users/user-page.tsx';
 import { UsersPage } from './users/users-page.tsx';
@@ -28,7 +31,9 @@ const ASK_AGAIN_MS = 3_000;
 /** A shorter loss of the connection shows only in the status, so that the page does not jump during a failover. */
 const BRIEF_LOSS_MS = 1_500;
 
-const clusterName = computed(() => cluster.value?.cluster ?? 'cluster');
+/** True while the instance lets this browser read nothing. */
+const isRefused = signal(false);
+const clusterName = computed(() => cluster.value?.cluster ?? 'tracker');
 const contentsCount = computed(() => {
   const count = samples.value.at(-1)?.contents;
   return count === undefined ? '' : formatCompact(count);
@@ -46,8 +51,19 @@ export function ClusterApp() {
     <>
       <AppShell
         subtitle={<bdi>{clusterName}</bdi>}
-        nav={NAV}
-        status={<LiveStatus />}
+        nav={isRefused.value ? [] : NAV}
+        status={
+          !isRefused.value && (
+            <div class="status-and-sign-out">
+              <LiveStatus />
+              {token.value !== '' && (
+                <Button size="small" onClick={signOut}>
+                  Sign out
+                </Button>
+              )}
+            </div>
+          )
+        }
         banners={
           <>
             <ConnectionBanner />
@@ -56,7 +72,8 @@ export function ClusterApp() {
           </>
         }
       >
-        {isKnown.value ? <CurrentPage /> : <Waiting />}
+        {/* Nothing that was loaded with one token stays for the next. */}
+        {isKnown.value ? <CurrentPage key={token.value} /> : <Waiting key={token.value} />}
       </AppShell>
       <Toasts />
     </>
@@ -84,9 +101,7 @@ function Waiting() {
   const lost = connection.value.state !== 'live';
   // A refused event stream gives no reason, but a plain request does.
   const question = connection.value.state === 'lost' ? '/api/v1/cluster' : undefined;
-  const { error, reload } = useResource(question && `${question} ${adminToken.value}`, (signal) =>
-    getJson('/api/v1/cluster', signal),
-  );
+  const { error, reload } = useResource(question, (signal) => getJson('/api/v1/cluster', signal));
   const needsToken = error instanceof ApiFailure && error.status === 401;
   // Without a reply, or if the instance is too busy for one, it is still unknown whether a token is necessary. So ask again.
   useEffect(() => {
@@ -94,13 +109,13 @@ function Waiting() {
     const timer = setTimeout(reload, ASK_AGAIN_MS);
     return () => clearTimeout(timer);
   }, [error, needsToken, reload]);
-  if (needsToken) {
-    return (
-      <Page title="Sign in">
-        <TokenForm label="Token" title="Enter a token to see this cluster" />
-      </Page>
-    );
-  }
+  useLayoutEffect(() => {
+    isRefused.value = needsToken;
+    return () => {
+      isRefused.value = false;
+    };
+  }, [needsToken]);
+  if (needsToken) return <StrangerPage />;
   return (
     <Page title="Overview">
       {error !== undefined && <Banner tone="danger" title={error.message} />}

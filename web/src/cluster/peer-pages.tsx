@@ -2,6 +2,7 @@ import { effect, signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { Settings } from '../../../src/api/schemas.ts';
 import { apiOrigin, getJson } from '../api/api-client.ts';
+import { token } from '../api/token.ts';
 import { Button, LinkButton } from '../components/button.tsx';
 import { Dialog } from '../components/dialog.tsx';
 import type { IconName } from '../components/icon.tsx';
@@ -19,6 +20,8 @@ const peerPages = signal<string | undefined>(undefined);
 export function startPeerPages(): void {
   effect(() => {
     const origin = apiOrigin.value;
+    // Only an administrator gets the address with the peer's token.
+    if (token.value === '') peerPages.value = undefined;
     if (connection.value.state !== 'live' || connection.value.origin !== origin) return;
     const asking = new AbortController();
     getJson<Settings>('/api/v1/settings', asking.signal).then(

@@ -1,9 +1,10 @@
 // The live state of the cluster pages, as signals.
 
-import { computed, signal } from '@preact/signals';
+import { computed, effect, signal, untracked } from '@preact/signals';
 import type { Sample, Snapshot, TimelineEvent } from '../../../src/api/event-schemas.ts';
 import type { Cluster } from '../../../src/api/schemas.ts';
-import { apiOrigin, withToken } from '../api/api-client.ts';
+import { apiOrigin } from '../api/api-client.ts';
+import { token } from '../api/token.ts';
 import { type ClusterState, withCluster, withSample, withSnapshot, withTimelineEvent } from './cluster-state.ts';
 import { type Connection, openEventStream } from './event-stream.ts';
 import { followMaster, masterSamples } from './master-samples.ts';
@@ -33,13 +34,26 @@ export const timeline = computed(() => live.value?.timeline ?? []);
 /** Increases with every change to the contents or the admission lists. */
 export const commitIndex = computed(() => cluster.value?.commitIndex);
 
-/** Connects to the events of the cluster. Call it once, at startup. */
+/** Connects to the events of the cluster, and again with each new token. Call it once, at startup. */
 export function startLive(): void {
-  whileVisible(() => followMaster(cluster));
-  whileVisible(() =>
+  effect(() => {
+    // Signing out ends the view. It returns only if this browser may read without a token.
+    if (token.value === '') {
+      live.value = undefined;
+      connection.value = { state: 'connecting', origin: '', since: Date.now() };
+      apiOrigin.value = '';
+    }
+    const stops = untracked(() => [whileVisible(() => followMaster(cluster)), followCluster()]);
+    return () => {
+      for (const stop of stops) stop();
+    };
+  });
+}
+
+function followCluster(): () => void {
+  return whileVisible(() =>
     openEventStream<{ snapshot: Snapshot; cluster: Cluster; sample: Sample; timeline: TimelineEvent }>({
-      // The token is for the page's own instance only.
-      path: (origin) => (origin === '' ? withToken('/api/v1/events') : '/api/v1/events'),
+      path: '/api/v1/events',
       silenceMs: SILENCE_MS,
       others: () => (live.value === undefined ? [] : originsOf(live.value.cluster, location.origin)),
       onConnection: (next) => {

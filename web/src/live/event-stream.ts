@@ -1,8 +1,10 @@
+import type { EventSource } from 'eventsource';
+import { openEvents } from './open-events.ts';
 import { nextAttempt } from './reconnect-policy.ts';
 
 export interface EventStreamOptions<Events> {
-  /** Returns the path for the next connection, e.g. `/api/v1/events`. @param origin as in `Connection` */
-  readonly path: (origin: string) => string;
+  /** Such as `/api/v1/events`. */
+  readonly path: string;
   /** Called with the parsed data of each event. */
   readonly on: { readonly [Name in keyof Events]: (data: Events[Name]) => void };
   /** Called when the state of the connection changes. */
@@ -43,7 +45,7 @@ export function openEventStream<Events>(options: EventStreamOptions<Events>): ()
 
   const connect = (origin: string) => {
     source?.close();
-    const opened = new EventSource(origin + path(origin));
+    const opened = openEvents(origin + path);
     source = opened;
     for (const name of Object.keys(on) as (keyof Events & string)[]) {
       opened.addEventListener(name, (event) => {
@@ -82,7 +84,7 @@ export function openEventStream<Events>(options: EventStreamOptions<Events>): ()
     timer = setTimeout(lost, ms);
   };
 
-  /** Only the page's own instance accepts changes from it, so switch back as soon as that instance responds. */
+  /** A reload needs the page's own instance, so switch back as soon as that responds. */
   const lookHome = async () => {
     if (Date.now() - lastCheckOfHome < HOME_CHECK_MS) return;
     lastCheckOfHome = Date.now();

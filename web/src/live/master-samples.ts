@@ -6,6 +6,7 @@ import type { Sample, Snapshot } from '../../../src/api/event-schemas.ts';
 import type { Cluster } from '../../../src/api/schemas.ts';
 import { MAX_SAMPLES } from './cluster-state.ts';
 import { originsOf } from './member-address.ts';
+import { openEvents } from './open-events.ts';
 
 /** Oldest first; undefined while the page is connected to the master itself, or if it cannot reach the master. */
 export const masterSamples = signal<readonly Sample[] | undefined>(undefined);
@@ -20,8 +21,8 @@ export function followMaster(cluster: ReadonlySignal<Cluster | undefined>): () =
   return effect(() => {
     masterSamples.value = undefined;
     if (origin.value === undefined) return;
-    // The browser connects again by itself. If the master does not return, the cluster soon has another one.
-    const events = new EventSource(`${origin.value}/api/v1/events`);
+    // The stream connects again by itself. If the master does not return, the cluster soon has another one.
+    const events = openEvents(`${origin.value}/api/v1/events`);
     events.addEventListener('snapshot', ({ data }) => {
       masterSamples.value = (JSON.parse(data) as Snapshot).samples;
     });

@@ -12,7 +12,7 @@ export function useSignInAgain(path: string): void {
   useEffect(() => {
     const timer = setInterval(async () => {
       const failure = await getJson(path).catch((error: unknown) => error);
-      // Other members never get the token, so their refusals say nothing about it.
+      // While the page's own instance is down, a reload would leave nothing to sign in with.
       if (failure instanceof ApiFailure && failure.status === 401 && apiOrigin.value === '') location.reload();
     }, ASK_MS);
     return () => clearInterval(timer);

@@ -93,8 +93,8 @@ export function ContentPage({ sha1 }: { sha1: string }) {
           empty={
             peersHidden ? (
               <EmptyState icon="peers" title={`${formatPlural(seeders + leechers, 'peer')} (addresses hidden)`}>
-                They are shown to the user who runs this instance, on the same machine, and to holders of a token. You
-                can enter it under <a href="/settings">Settings</a>.
+                They are shown to holders of a token, and to addresses named with <code>--viewer</code>. You can sign in
+                under <a href="/tables">Tables</a>.
               </EmptyState>
             ) : (
               <EmptyState icon="peers" title="No peer shares this content right now">

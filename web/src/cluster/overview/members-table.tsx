@@ -5,6 +5,7 @@ import { formatLatency } from '../../formatting/durations.ts';
 import { formatCount } from '../../formatting/numbers.ts';
 import { cluster } from '../../live/cluster-live.ts';
 import { addressOf } from '../../live/member-address.ts';
+import { InstanceLink } from '../instance-link.tsx';
 import { RoleBadge, StateBadge } from './member-badges.tsx';
 import { hasKnownIndex, keepaliveAge } from './member-facts.ts';
 import { byName } from './member-order.ts';
@@ -78,9 +79,9 @@ function MemberLink({ member }: { member: Member }) {
   const address = addressOf(member);
   if (address === undefined) return <span class="cell-sub">address unknown</span>;
   return (
-    <a class="cell-sub" href={`http://${address}/`}>
+    <InstanceLink class="cell-sub" href={`${location.protocol}//${address}/`}>
       {address}
-    </a>
+    </InstanceLink>
   );
 }
 

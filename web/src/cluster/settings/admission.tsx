@@ -31,7 +31,7 @@ const LISTS: readonly { value: List; label: string }[] = [
 ];
 
 /** Chooses which contents the cluster allows. Like every change, it takes effect once a quorum has stored it. */
-export function AdmissionCard({ mayWrite }: { mayWrite: boolean }) {
+export function AdmissionCard() {
   const [list, setList] = useState<List>('allow');
   const cursors = useCursors(list, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
@@ -67,10 +67,10 @@ export function AdmissionCard({ mayWrite }: { mayWrite: boolean }) {
             label="The cluster allows"
             value={data?.mode ?? 'open'}
             options={MODES}
-            disabled={!mayWrite || data === undefined}
+            disabled={data === undefined}
             onChange={setMode}
           />
-          <AddSha1s key={list} list={list} disabled={!mayWrite} onAdded={reload} />
+          <AddSha1s key={list} list={list} onAdded={reload} />
         </div>
         <div class="admission-list">
           <div class="toolbar">
@@ -78,7 +78,7 @@ export function AdmissionCard({ mayWrite }: { mayWrite: boolean }) {
           </div>
           <DataTable
             caption={`The ${list}-list`}
-            columns={columnsOf(list, mayWrite, remove)}
+            columns={columnsOf(list, remove)}
             rows={rows}
             rowKey={(sha1) => sha1}
             rowsBefore={before}
@@ -108,7 +108,7 @@ export function AdmissionCard({ mayWrite }: { mayWrite: boolean }) {
   );
 }
 
-function columnsOf(list: List, mayWrite: boolean, remove: (sha1: string) => void): TableColumn<string>[] {
+function columnsOf(list: List, remove: (sha1: string) => void): TableColumn<string>[] {
   return [
     {
       key: 'sha1',
@@ -128,7 +128,6 @@ function columnsOf(list: List, mayWrite: boolean, remove: (sha1: string) => void
         <IconButton
           icon="trash"
           label={`Remove ${sha1.slice(0, 10)} from the ${list}-list`}
-          disabled={!mayWrite}
           onClick={() => remove(sha1)}
         />
       ),
@@ -136,7 +135,7 @@ function columnsOf(list: List, mayWrite: boolean, remove: (sha1: string) => void
   ];
 }
 
-function AddSha1s({ list, disabled, onAdded }: { list: List; disabled: boolean; onAdded: () => void }) {
+function AddSha1s({ list, onAdded }: { list: List; onAdded: () => void }) {
   const [text, setText] = useState('');
   const [failure, setFailure] = useState<string>();
   const [busy, setBusy] = useState(false);
@@ -183,9 +182,8 @@ function AddSha1s({ list, disabled, onAdded }: { list: List; disabled: boolean; 
           setFailure(undefined);
         }}
         error={failure}
-        disabled={disabled}
       />
-      <Button type="submit" icon="plus" disabled={disabled} busy={busy}>
+      <Button type="submit" icon="plus" busy={busy}>
         {sha1s.length > 1 ? `Add ${formatPlural(sha1s.length, 'sha1')}` : 'Add'}
       </Button>
     </form>

@@ -8,6 +8,7 @@ import { DataTable, type TableColumn } from '../../components/data-table.tsx';
 import { Name } from '../../components/text.tsx';
 import { cluster, connection, ownSamples } from '../../live/cluster-live.ts';
 import { originsOf } from '../../live/member-address.ts';
+import { InstanceLink } from '../instance-link.tsx';
 import { memberName } from '../overview/member-facts.ts';
 import { type Comparison, comparisonsOf, type Verdict, verdictOf } from './agreement.ts';
 
@@ -20,7 +21,7 @@ const VERDICTS: Record<Verdict, Look> = {
 };
 
 const COLUMNS: readonly TableColumn<Comparison>[] = [
-  { key: 'name', title: 'Instance', cell: (comparison) => <InstanceLink of={comparison} /> },
+  { key: 'name', title: 'Instance', cell: (comparison) => <TablesLink of={comparison} /> },
   { key: 'data', title: 'Data in memory, by its hash', cell: ({ text }) => <span class="comparison">{text}</span> },
 ];
 
@@ -54,9 +55,11 @@ export function AgreementCard() {
 }
 
 /** Leads to the same page at another instance, which shows that one's file. */
-function InstanceLink({ of: { member, state } }: { of: Comparison }) {
+function TablesLink({ of: { member, state } }: { of: Comparison }) {
   const [origin] = originsOf({ ...cluster.value!, members: [member] }, location.origin);
   const name = <Name value={memberName(member)} />;
   const hasLink = origin !== undefined && state !== 'self' && state !== 'dead';
-  return <span class="member-name">{hasLink ? <a href={`${origin}/tables`}>{name}</a> : name}</span>;
+  return (
+    <span class="member-name">{hasLink ? <InstanceLink href={`${origin}/tables`}>{name}</InstanceLink> : name}</span>
+  );
 }

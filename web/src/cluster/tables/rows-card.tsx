@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { TableRows } from '../../../../src/api/schemas.ts';
-import { ApiFailure, adminToken, apiOrigin, getJson } from '../../api/api-client.ts';
+import { ApiFailure, apiOrigin, getJson } from '../../api/api-client.ts';
 import { type Cursors, useCursors } from '../../api/use-cursors.ts';
 import { type Resource, useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
@@ -28,7 +28,7 @@ export function useRows(table: string): LoadedRows {
   const cursors = useCursors(table, PAGE_SIZE);
   const after = cursors.after === undefined ? '' : `&after=${encodeURIComponent(cursors.after)}`;
   const path = `/api/v1/tables/${table}?limit=${PAGE_SIZE}${after}`;
-  const key = `${apiOrigin.value}${path} ${adminToken.value}`;
+  const key = apiOrigin.value + path;
   const rows = useResource(key, (signal) => getJson<TableRows>(path, signal), commitIndex, lacksChanges);
   const isRefused = rows.error instanceof ApiFailure && rows.error.status === 401;
   return { ...rows, table, cursors, isRefused };

@@ -1,7 +1,7 @@
 import { Page } from '../../components/page.tsx';
 import { Name } from '../../components/text.tsx';
 import { cluster } from '../../live/cluster-live.ts';
-import { TokenForm } from '../settings/access.tsx';
+import { TokenForm } from '../sign-in/token-form.tsx';
 import { AgreementCard } from './agreement-card.tsx';
 import { RowsCard, useRows } from './rows-card.tsx';
 
@@ -18,12 +18,7 @@ export function TablesPage() {
       </p>
       <AgreementCard />
       {peerInfo.isRefused || contents.isRefused ? (
-        <>
-          <TokenForm label="Token" title="Enter a token to see the rows" />
-          <p class="soft">
-            They contain the addresses of peers. The user who runs this instance needs no token on the same machine.
-          </p>
-        </>
+        <TokenForm needs="named-viewer" title="Sign in to see the rows, because they contain the addresses of peers" />
       ) : (
         <>
           <RowsCard of={peerInfo} purpose="The address of each peer">

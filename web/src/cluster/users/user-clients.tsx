@@ -49,15 +49,11 @@ const COLUMNS: readonly TableColumn<Client>[] = [
   },
 ];
 
-/** The present clients of a user. Only administrators may read them. */
-export function UserClients({ id, isAdmin }: { id: string; isAdmin: boolean }) {
+/** The present clients of a user. */
+export function UserClients({ id }: { id: string }) {
   return (
     <Card title="Present clients" flush>
-      {isAdmin ? (
-        <ClientTable key={id} id={id} />
-      ) : (
-        <EmptyState icon="lock" title="Only administrators see the clients and addresses of a user" />
-      )}
+      <ClientTable key={id} id={id} />
     </Card>
   );
 }

@@ -1,6 +1,5 @@
 import type { Totals, User, UserChange, UserDetail } from '../../../../src/api/private-schemas.ts';
-import type { Settings } from '../../../../src/api/schemas.ts';
-import { ApiFailure, adminToken, getJson, send } from '../../api/api-client.ts';
+import { ApiFailure, getJson, send } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
 import { isAged, useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
@@ -14,8 +13,7 @@ import { toast, toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration, formatMinute } from '../../formatting/durations.ts';
 import { formatCount } from '../../formatting/numbers.ts';
-import { commitIndex, connection } from '../../live/cluster-live.ts';
-import { Access } from '../settings/access.tsx';
+import { commitIndex } from '../../live/cluster-live.ts';
 import { ContentLink, formatRatio, TOTALS_COLUMNS } from './totals-columns.tsx';
 import { UserBadge } from './user-badge.tsx';
 import { UserClients } from './user-clients.tsx';
@@ -46,10 +44,7 @@ export function UserPage({ id }: { id: string }) {
   const { after, before, first, previous } = cursors;
   const path = `/api/v1/users/${id}?limit=${PAGE_SIZE}&stale=true${after === undefined ? '' : `&after=${after}`}`;
   const load = (signal: AbortSignal) => getJson<UserDetail>(path, signal);
-  const { data: user, error, busy, reload } = useResource(`${path} ${adminToken.value}`, load, commitIndex, isAged);
-  const { data: settings } = useResource(`${connection.value.origin} ${adminToken.value}`, (signal) =>
-    getJson<Settings>('/api/v1/settings', signal),
-  );
+  const { data: user, error, busy, reload } = useResource(path, load, commitIndex, isAged);
 
   const isMissing = error instanceof ApiFailure && (error.status === 404 || error.status === 400);
   if (user === undefined || isMissing) {
@@ -79,8 +74,8 @@ export function UserPage({ id }: { id: string }) {
         <StatTile label="Seeded" value={formatDuration(user.seedingSeconds * 1_000)} detail="all contents together" />
         <StatTile label="Completed" value={formatCount(user.completions)} detail="downloads so far" />
       </StatTiles>
-      <Rules user={user} settings={settings} onChanged={reload} />
-      {settings !== undefined && <UserClients id={id} isAdmin={settings.mayWrite} />}
+      <Rules user={user} onChanged={reload} />
+      <UserClients id={id} />
       <Card title="Contents" flush>
         <DataTable
           caption={`Totals of ${user.id} for each content`}
@@ -117,48 +112,40 @@ function Implausible({ user: { id, implausibleUpload = 0, implausibleDownload = 
   );
 }
 
-function Rules({ user, settings, onChanged }: { user: User; settings: Settings | undefined; onChanged: () => void }) {
+function Rules({ user, onChanged }: { user: User; onChanged: () => void }) {
   const { id, isEnabled, mayLeech, hasPasskey, expiresAt, uploadFactor, downloadFactor, peersPerContent } = user;
-  const { origin } = connection.value;
-  const disabled = settings?.mayWrite !== true || origin !== '';
   const change = async (rules: Omit<UserChange, 'id'>, done: string) => {
     await send('POST', '/api/v1/users', { users: [{ id, ...rules }] }).then(() => toast(done), toastError);
     onChanged();
   };
   return (
-    <>
-      {settings !== undefined && disabled && <Access settings={settings} />}
-      <Card title="Rules">
-        <Facts>
-          <Fact label="Account">
-            <CheckBox
-              label="Enabled"
-              checked={isEnabled}
-              disabled={disabled}
-              onChange={(isEnabled) => change({ isEnabled }, `${id} is ${isEnabled ? 'enabled' : 'disabled'}`)}
-            />
-          </Fact>
-          <Fact label="Leeching">
-            <CheckBox
-              label="May download"
-              checked={mayLeech}
-              disabled={disabled}
-              onChange={(mayLeech) => change({ mayLeech }, `${id} may ${mayLeech ? 'download' : 'only seed'}`)}
-            />
-          </Fact>
-          <Fact label="Passkey">
-            {hasPasskey ? 'Set, and never shown' : 'None'}. For a new one, run{' '}
-            <code>swarmkeeper users rotate {id}</code>
-          </Fact>
-          <Fact label="Expires">{expiresAt === null ? 'never' : formatMinute(expiresAt)}</Fact>
-          <Fact label="Factors">
-            upload ×{uploadFactor}, download ×{downloadFactor}
-          </Fact>
-          <Fact label="Peers per content">{formatLimit(peersPerContent)}</Fact>
-          <Fact label="Download limit">{formatLimit(user.maxDownloads)}</Fact>
-        </Facts>
-      </Card>
-    </>
+    <Card title="Rules">
+      <Facts>
+        <Fact label="Account">
+          <CheckBox
+            label="Enabled"
+            checked={isEnabled}
+            onChange={(isEnabled) => change({ isEnabled }, `${id} is ${isEnabled ? 'enabled' : 'disabled'}`)}
+          />
+        </Fact>
+        <Fact label="Leeching">
+          <CheckBox
+            label="May download"
+            checked={mayLeech}
+            onChange={(mayLeech) => change({ mayLeech }, `${id} may ${mayLeech ? 'download' : 'only seed'}`)}
+          />
+        </Fact>
+        <Fact label="Passkey">
+          {hasPasskey ? 'Set, and never shown' : 'None'}. For a new one, run <code>swarmkeeper users rotate {id}</code>
+        </Fact>
+        <Fact label="Expires">{expiresAt === null ? 'never' : formatMinute(expiresAt)}</Fact>
+        <Fact label="Factors">
+          upload ×{uploadFactor}, download ×{downloadFactor}
+        </Fact>
+        <Fact label="Peers per content">{formatLimit(peersPerContent)}</Fact>
+        <Fact label="Download limit">{formatLimit(user.maxDownloads)}</Fact>
+      </Facts>
+    </Card>
   );
 }
 

@@ -1,5 +1,5 @@
 import type { Site, User, Users } from '../../../../src/api/private-schemas.ts';
-import { adminToken, getJson } from '../../api/api-client.ts';
+import { getJson } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
 import { isAged, useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
@@ -35,11 +35,7 @@ const COLUMNS: readonly TableColumn<User>[] = [
 
 /** The rules of a private tracker, and its users with their totals. It never shows a passkey. */
 export function UsersPage() {
-  const { data: site, error } = useResource(
-    `site ${adminToken.value}`,
-    (signal) => getJson<Site>('/api/v1/site', signal),
-    commitIndex,
-  );
+  const { data: site, error } = useResource('site', (signal) => getJson<Site>('/api/v1/site', signal), commitIndex);
   return (
     <Page title="Users" note="A private tracker serves only its users, and counts their traffic.">
       <UsersRefusal error={error} />

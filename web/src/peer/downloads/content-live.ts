@@ -6,7 +6,6 @@ import type {
   ContentSnapshot,
   PeerContentView,
 } from '../../../../src/api/peer/peer-schemas.ts';
-import { withToken } from '../../api/api-client.ts';
 import { openEventStream } from '../../live/event-stream.ts';
 import { whileVisible } from '../../live/while-visible.ts';
 import { idOf } from '../live/peer-state.ts';
@@ -31,7 +30,7 @@ export function useContentLive(content: PeerContentView, isNeeded: boolean): Con
     if (!isNeeded) return undefined;
     return whileVisible(() =>
       openEventStream<{ snapshot: ContentSnapshot; changes: ContentChanges; removed: object }>({
-        path: () => withToken(`/api/v1/contents/${id}/events`),
+        path: `/api/v1/contents/${id}/events`,
         silenceMs: SILENCE_MS,
         onConnection: () => {},
         on: {

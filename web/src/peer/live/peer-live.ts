@@ -2,7 +2,6 @@
 
 import { computed, signal } from '@preact/signals';
 import type { PeerChanges, PeerSnapshot } from '../../../../src/api/peer/peer-schemas.ts';
-import { withToken } from '../../api/api-client.ts';
 import { type Connection, openEventStream } from '../../live/event-stream.ts';
 import { whileVisible } from '../../live/while-visible.ts';
 import { PeerState } from './peer-state.ts';
@@ -19,7 +18,7 @@ export const isKnown = computed(() => peer.status.value !== undefined);
 export function startPeerLive(): void {
   whileVisible(() =>
     openEventStream<{ snapshot: PeerSnapshot; changes: PeerChanges }>({
-      path: () => withToken('/api/v1/events'),
+      path: '/api/v1/events',
       silenceMs: SILENCE_MS,
       onConnection: (next) => {
         connection.value = next;

@@ -164,6 +164,7 @@ const SiteContentSchema = z.object({
   sha1: z.string(),
   ...FACTORS,
   secondHash: z.string().nullable().optional().meta({ description: SECOND_HASH }),
+  removalReason: z.string().optional().meta({ description: 'Only a removed content has one. It may be empty' }),
 });
 export type SiteContent = z.infer<typeof SiteContentSchema>;
 
@@ -279,8 +280,7 @@ export const ContentsChangeSchema = fields({
   contents: listOf(
     fields({
       sha1: Sha1Schema,
-      uploadFactor: FACTORS.uploadFactor.default(1),
-      downloadFactor: FACTORS.downloadFactor.default(1),
+      ...optional(FACTORS),
       secondHash: SecondHashSchema.nullable()
         .optional()
         .meta({
@@ -289,12 +289,15 @@ export const ContentsChangeSchema = fields({
     }),
   )
     .optional()
-    .meta({ description: 'Contents to put on the allow-list, with their factors' }),
-  remove: listOf(Sha1Schema)
-    .optional()
-    .meta({ description: 'Contents to take off the allow-list, before the rest. Their totals stay' }),
+    .meta({
+      description: 'Contents to put on the allow-list. This undoes a removal. Missing fields keep their values',
+    }),
+  remove: listOf(Sha1Schema).optional().meta({
+    description:
+      'Contents to refuse in every admission mode, before the rest. They lose their factors, and keep their totals',
+  }),
   reason: ReasonSchema.optional().meta({
-    description: 'Under `admission mode allow`, clients of the removed contents get "unregistered torrent: REASON"',
+    description: 'Clients of the removed contents get "unregistered torrent: REASON"',
   }),
 }).refine(({ reason, remove }) => reason === undefined || remove !== undefined, {
   path: ['reason'],

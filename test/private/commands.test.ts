@@ -3,25 +3,16 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { announceQuery } from '../harness/http-tracker.ts';
-import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { programOf, releaseOf } from '../upgrades/releases.ts';
+import { commandsAt } from './commands.ts';
 import { type Instance, Site } from './site.ts';
 
 const KEY = 'k'.repeat(32);
 const SHA1 = 'ab'.repeat(20);
 const PEER_ID = Buffer.from('-TR4060-\x1b[2J\x07\r\n\0\x9b\xff..', 'latin1');
-
-function commandsAt({ clientPort }: Instance) {
-  const run = (...args: string[]) => runSwarmkeeper([...args, '--tracker', `127.0.0.1:${clientPort}`]);
-  const succeed = async (...args: string[]) => {
-    const { code, stdout, stderr } = await run(...args);
-    assert.equal(code, 0, stderr);
-    return stdout + stderr;
-  };
-  return { run, succeed };
-}
 
 async function announce(instance: Instance, fields = {}): Promise<string> {
   const query = announceQuery(Buffer.from(SHA1, 'hex'), 7, { peer_id: PEER_ID, left: 1, ...fields });
@@ -78,6 +69,7 @@ test('an operator manages clients, totals and rules with `users` and `site`', as
       assert.match(await succeed('site', '--remove-content', other), /was not on the allow-list/);
     }
     assert.match(await succeed('site', '--remove-content', SHA1), RegExp(`Removed ${SHA1}`));
+    await succeed('site', '--content', SHA1);
     assert.match(await succeed('site', '--denied-clients', 'Deluge,-XL'), /may match no client: Deluge\. /);
   });
 
@@ -91,8 +83,8 @@ test('an operator manages clients, totals and rules with `users` and `site`', as
       await succeed('site', '--content', SHA1, '--second-hash', 'c'.repeat(64)),
       /upload x2, .* hash c{40}\n/,
     );
-    assert.match(await succeed('site', '--remove-content', SHA1, '--reason', 'Dupe'), /may still announce/);
-    await succeed('admission', 'mode', 'allow');
+    assert.match(await succeed('site', '--content', SHA1, '--download-factor', '0'), /upload x2, download x0/);
+    assert.match(await succeed('site', '--remove-content', SHA1, '--reason', 'Dupe'), /removed: Dupe/);
     assert.match(await announce(instance), /unregistered torrent: Dupe/);
   });
 });
@@ -113,6 +105,7 @@ test('the commands work with release 0.3.0 and beside it, and say what needs an 
     assert.match(await succeed('site', '--content', SHA1, '--upload-factor', '2'), /upload x2/);
     for (const change of [
       ['site', '--max-downloads', '1'],
+      ['site', '--remove-content', SHA1],
       ['users', 'set', 'ann', '--content', SHA1, '--upload-factor', '2'],
     ]) {
       const { code, stderr } = await run(...change);

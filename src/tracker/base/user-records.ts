@@ -21,6 +21,9 @@ export interface Factors {
   readonly downloadFactor: number;
 }
 
+export const FACTOR_NAMES = ['uploadFactor', 'downloadFactor'] as const;
+export const NO_FACTORS: Factors = { uploadFactor: 1, downloadFactor: 1 };
+
 export interface Site extends Factors {
   /** Whether announces and scrapes need a passkey. */
   readonly isPrivate: boolean;
@@ -87,15 +90,21 @@ export interface PrivateChange {
   readonly users?: readonly (Patch<User> & Pick<User, 'id'>)[] | undefined;
   /** Their totals are deleted too. */
   readonly removeUsers?: readonly string[] | undefined;
-  /** They are put on the allow-list too, with their second hashes. */
-  readonly contents?: readonly (ContentFactors & Patch<Pick<SiteContent, 'secondHash'>>)[] | undefined;
-  /** They lose their factors and leave the allow-list. Their totals stay. */
+  /** They are put on the allow-list too, with their second hashes. This undoes a removal. */
+  readonly contents?: readonly ContentChange[] | undefined;
+  /** They are refused in every admission mode, lose their factors and leave the allow-list. Their totals stay. */
   readonly removeContents?: readonly string[] | undefined;
   /** What the clients of `removeContents` are told. */
   readonly removalReason?: string | undefined;
   readonly totals?: readonly TotalsChange[] | undefined;
   /** These clients leave the swarms and the list until they announce again. This part takes effect in steps, before the rest. */
   readonly removeClients?: ClientSelection | undefined;
+}
+
+export interface ContentChange extends Patch<Omit<SiteContent, 'sha1'>> {
+  readonly sha1: string;
+  /** These factors keep their values. A slave has filled them in only for an older master, see `forAnyMaster`. */
+  readonly omitted?: readonly (keyof Factors)[];
 }
 
 /** Replaces totals or factors of one user in one content. */

@@ -3,6 +3,7 @@ import { changeAdmission } from '../answering/admission-change.ts';
 import { downloadCountsProblem, raiseDownloadCounts } from '../answering/download-counts.ts';
 import type { LogGroups } from '../answering/log-group.ts';
 import { readIndex } from '../answering/read-index.ts';
+import { forAnyMaster, omitsFactors } from '../answering/users/forwarded-change.ts';
 import { PrivateChanges } from '../answering/users/private-changes.ts';
 import { levelOf, levelProblem } from '../answering/users/required-level.ts';
 import { type AdminRequest, type Outcome, refused, STATUS_DONE } from '../base/messages/forward-messages.ts';
@@ -34,6 +35,15 @@ export class AdminRequests {
       (request.type === 'change-private' && levelProblem(this.#log.status, levelOf(request.change))) ||
       (request.type === 'raise-downloads' && downloadCountsProblem(this.#log));
     if (problem) return refused(problem);
+    if (request.type !== 'change-private') return this.#forward(request);
+    if (omitsFactors(request.change)) {
+      const barrier = await this.#forward({ type: 'read-barrier' });
+      if (barrier.status !== STATUS_DONE) return barrier;
+    }
+    return this.#forward({ ...request, change: forAnyMaster(this.#state.users.contents, request.change) });
+  }
+
+  async #forward(request: AdminRequest): Promise<Outcome> {
     try {
       const outcome = await this.#forwarder.ask(request);
       if (('change' in request || request.type === 'read-barrier') && outcome.status === STATUS_DONE) {

@@ -38,7 +38,7 @@ import { PrivateState } from './users/private-state.ts';
  * database-writer.ts applies the same operations to the SQLite tables.
  */
 export class TrackerState extends ServedState implements StateMachine {
-  readonly users = new PrivateState();
+  readonly users = new PrivateState(this.admission);
   readonly clock: ClusterClock;
   /** Batches applied since the start. */
   batches = 0;

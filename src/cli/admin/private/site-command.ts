@@ -1,6 +1,7 @@
 import { Option } from '@commander-js/extra-typings';
 import { FactorsPageSchema, type SiteChange, type SiteContent, SiteSchema } from '../../../api/private-schemas.ts';
 import { AdmissionSchema } from '../../../api/schemas.ts';
+import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { AdminAccess, adminCommand } from '../admin-access.ts';
 import {
@@ -31,7 +32,7 @@ export function siteCommand() {
     .addOption(
       new Option(
         '--content <sha1>',
-        'Give the two factors to this content instead of the whole site, and put it on the allow-list. A missing factor is 1, unless --second-hash is given',
+        'Register this content, and change its factors instead of those of the site. This puts it on the allow-list, and undoes a removal',
       )
         .argParser(infoHash)
         .conflicts(OF_WHOLE_SITE),
@@ -44,7 +45,7 @@ export function siteCommand() {
     .addOption(
       new Option(
         '--remove-content <sha1>',
-        'Take this content off the allow-list, and reset its factors. Its totals stay',
+        'Refuse this content in every admission mode, and reset its factors. Its totals stay',
       )
         .argParser(infoHash)
         .conflicts([...OF_WHOLE_SITE, 'content', 'uploadFactor', 'downloadFactor']),
@@ -79,9 +80,8 @@ export function siteCommand() {
         maxDownloads: options.maxDownloads,
       };
       if (content !== undefined) {
-        // The API resets a missing factor, and naming a second hash must not end a freeleech.
-        const before =
-          secondHash === undefined ? undefined : (await readContents(client)).find(({ sha1 }) => sha1 === content);
+        // An instance of release 0.8.0 would reset a missing factor.
+        const before = await readContent(client, content);
         const changed = {
           sha1: content,
           uploadFactor: uploadFactor ?? before?.uploadFactor,
@@ -105,7 +105,9 @@ async function show(client: SiteClient, json: boolean): Promise<void> {
   if (json) {
     printJson({ event: 'site', ...site });
   } else {
-    printLine(`mode               ${site.isPrivate ? 'private' : 'open to all; the rules below have no effect'}`);
+    printLine(
+      `mode               ${site.isPrivate ? 'private' : 'open to all; of the rules below, only removals have an effect'}`,
+    );
     printLine(`users              ${site.users}`);
     printLine(`factors            upload x${site.uploadFactor}, download x${site.downloadFactor}`);
     printLine(`peers per content  ${site.peersPerContent || 'any number'}`);
@@ -113,32 +115,42 @@ async function show(client: SiteClient, json: boolean): Promise<void> {
     printLine(`clients            ${site.clientPrefixes.join(', ') || 'all'}`);
     printLine(`denied clients     ${site.deniedClientPrefixes?.join(', ') || 'none'}`);
   }
-  for (const content of await readContents(client)) {
-    const { sha1, uploadFactor, downloadFactor, secondHash } = content;
+  const pages = await Array.fromAsync(client.pages('site/contents', FactorsPageSchema));
+  for (const content of pages.flatMap(({ contents }) => contents)) {
     if (json) printJson({ event: 'content', ...content });
-    else
-      printLine(
-        `${sha1}  upload x${uploadFactor}, download x${downloadFactor}${secondHash ? `, second hash ${secondHash}` : ''}`,
-      );
+    else printLine(contentLine(content));
   }
 }
 
-async function readContents(client: SiteClient): Promise<SiteContent[]> {
-  return (await Array.fromAsync(client.pages('site/contents', FactorsPageSchema))).flatMap(({ contents }) => contents);
+function contentLine({ sha1, uploadFactor, downloadFactor, secondHash, removalReason }: SiteContent): string {
+  const removal = removalReason ? `removed: ${removalReason}` : 'removed';
+  const state = removalReason === undefined ? `upload x${uploadFactor}, download x${downloadFactor}` : removal;
+  return `${sha1}  ${state}${secondHash ? `, second hash ${secondHash}` : ''}`;
+}
+
+/** Returns undefined for a content without factors, second hash or removal. */
+async function readContent(client: SiteClient, sha1: string): Promise<SiteContent | undefined> {
+  const { contents } = await client.read(`site/contents?${pageAt(sha1)}`, FactorsPageSchema);
+  return contents.find((content) => content.sha1 === sha1);
+}
+
+/** Returns the query for a page of a sorted list that begins with this hash, if the list has it. */
+function pageAt(sha1: string): string {
+  const previous = BigInt(`0x${sha1}`) - 1n;
+  return previous < 0n ? 'limit=1' : `limit=1&after=${previous.toString(16).padStart(sha1.length, '0')}`;
 }
 
 async function remove(client: SiteClient, sha1: string, reason: string | undefined, json: boolean): Promise<void> {
-  // The list is sorted, so the page after the previous number begins with this hash if it is there.
-  const previous = BigInt(`0x${sha1}`) - 1n;
-  const after = previous < 0n ? '' : `&after=${previous.toString(16).padStart(sha1.length, '0')}`;
-  const { mode, sha1s } = await client.read(`admission?list=allow&limit=1${after}`, AdmissionSchema);
+  const { mode, sha1s } = await client.read(`admission?list=allow&${pageAt(sha1)}`, AdmissionSchema);
   await client.change('site/contents', { remove: [sha1], reason });
-  if (sha1s[0] !== sha1) printError(`${sha1} was not on the allow-list. Check the hash.`);
-  else if (!json) printLine(`Removed ${sha1} from the allow-list.`);
-  if (mode === 'allow') return;
-  printError(
-    'Users may still announce this content. To serve only registered ones, run `swarmkeeper admission mode allow`.',
-  );
+  if (mode !== 'allow' && (await readContent(client, sha1))?.removalReason === undefined) {
+    throw new CommandError(
+      'OLD_MEMBERS',
+      `${sha1} is still served, because this instance runs an older release; upgrade all instances, then remove it again`,
+    );
+  }
+  if (!json) printLine(`Removed ${sha1}. Its clients are refused from now on.`);
+  if (sha1s[0] !== sha1) printError(`${sha1} was not on the allow-list. Check that this is the right hash.`);
 }
 
 /** People write the name of a program, which is not how its peer IDs begin. */

@@ -4,8 +4,11 @@ import type { LoggedContent } from '../../base/log/private-operations.ts';
 import { hexOfText, textOfHex } from '../../base/log/reports.ts';
 import {
   type ClientSelection,
+  type ContentChange,
+  type Factors,
   MAX_USERS,
   NEW_USER,
+  NO_FACTORS,
   type Patch,
   type PrivateChange,
   type TotalsChange,
@@ -45,10 +48,11 @@ export function changedUsers(state: PrivateState, { users = [], removeUsers }: P
 /** Returns the contents as they are after the change, and the info-hashes for the allow-list. @throws {PrivateChangeError} */
 export function changedContents(
   state: SiteContents,
-  { contents = [], removeContents = [], removalReason }: PrivateChange,
+  { contents = [], removeContents = [], removalReason = '' }: PrivateChange,
 ): { contents: LoggedContent[]; listed: string[]; unlisted: string[] } {
   const changed = new Map<string, LoggedContent>();
-  const secondOf = (sha1: string) => (changed.get(sha1) ?? state.get(textOfHex(sha1)))?.secondHash ?? null;
+  const recordOf = (sha1: string) => changed.get(sha1) ?? state.get(textOfHex(sha1));
+  const secondOf = (sha1: string) => recordOf(sha1)?.secondHash ?? null;
   const bothHashes = (sha1: string) => [sha1, secondOf(sha1)].filter((hash) => hash !== null);
   const ownerOf = (hash: string) => {
     const candidates = [hexOfText(state.ownerOf(textOfHex(hash)) ?? ''), ...changed.keys()];
@@ -60,10 +64,10 @@ export function changedContents(
     if (owner !== undefined && !removeContents.includes(owner)) {
       throw hashTaken(`${sha1} is the second hash of ${owner}; name that one`);
     }
-    const factors = { uploadFactor: 1, downloadFactor: 1 };
-    changed.set(sha1, { sha1, ...factors, secondHash: secondOf(sha1), removalReason: removalReason ?? null });
+    changed.set(sha1, { sha1, ...NO_FACTORS, secondHash: secondOf(sha1), removalReason });
   }
-  for (const { sha1, uploadFactor, downloadFactor, secondHash = secondOf(sha1) } of contents) {
+  for (const content of contents) {
+    const { sha1, secondHash = secondOf(sha1) } = content;
     const former = secondOf(sha1);
     if (ownerOf(sha1) !== undefined) throw hashTaken(`${sha1} is the second hash of ${ownerOf(sha1)}; name that one`);
     if (secondHash !== null && secondHash !== former) {
@@ -73,9 +77,19 @@ export function changedContents(
       if (owner !== undefined) throw hashTaken(`${secondHash} is the second hash of ${owner} already`);
     }
     if (former !== null && former !== secondHash) unlisted.push(former);
-    changed.set(sha1, { sha1, uploadFactor, downloadFactor, secondHash, removalReason: null });
+    const factors = changedFactors(changed.get(sha1) ?? state.factorsOf(textOfHex(sha1)), content);
+    changed.set(sha1, { sha1, ...factors, secondHash, removalReason: null });
+    // The second hash may have been removed under its own name.
+    if (secondHash !== null && typeof recordOf(secondHash)?.removalReason === 'string') {
+      changed.set(secondHash, { sha1: secondHash, ...NO_FACTORS, secondHash: null, removalReason: null });
+    }
   }
   return { contents: [...changed.values()], listed: contents.flatMap(({ sha1 }) => bothHashes(sha1)), unlisted };
+}
+
+export function changedFactors(before: Factors, change: ContentChange): Factors {
+  const factor = (name: keyof Factors) => (change.omitted?.includes(name) ? undefined : change[name]) ?? before[name];
+  return { uploadFactor: factor('uploadFactor'), downloadFactor: factor('downloadFactor') };
 }
 
 /** Checks that the user exists, and replaces a second hash by its content. @throws {PrivateChangeError} */

@@ -74,6 +74,9 @@ export class PrivateChanges {
     if (listed.length > 0 && admission.allow.size + listed.length > MAX_LISTED) {
       throw new AdmissionError(`the allow-list holds at most ${MAX_LISTED} info-hashes; remove some first`);
     }
+    if (unlisted.length > 0 && admission.removed.size + unlisted.length > MAX_LISTED) {
+      throw new AdmissionError(`a cluster remembers at most ${MAX_LISTED} removed info-hashes; use the allow-list`);
+    }
     const isLevel3 = this.#log.status.featureLevel < LEVELS.presentClients && !users.hasLevel4;
     const operation = encodeChange(
       {

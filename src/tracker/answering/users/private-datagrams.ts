@@ -14,7 +14,7 @@ import { passkeyInQuery } from './passkeys.ts';
 import type { PrivateGate } from './private-gate.ts';
 
 /** BEP 41 gives only announces a URL. */
-export const SCRAPE_NEEDS_HTTP = new TextEncoder().encode('this tracker is private; scrape by HTTP with your passkey');
+export const SCRAPE_NEEDS_HTTP = 'this tracker is private; scrape by HTTP with your passkey';
 
 /**
  * Passes a UDP announce to the gate, with the passkey from its URL (BEP 41).

@@ -104,6 +104,14 @@ export class PrivateGate {
     return WAIT;
   }
 
+  /** Returns why a content is not served, for a scrape or for an open tracker's announce. */
+  contentRefusal(infoHash: Uint8Array): string {
+    const { admission, users } = this.#options.state;
+    // An allow-list can refuse most requests of an open tracker, so this path must stay cheap.
+    const reason = admission.removed.size === 0 ? null : users.contents.removalReasonOf(textOf(infoHash));
+    return reason === null ? 'this tracker does not serve that content' : refusals.unregistered(reason);
+  }
+
   /** Looks after silent clients. Call this several times a second, on every instance. */
   turn(): void {
     const { state, log, tablesAreBehind } = this.#options;
@@ -189,8 +197,7 @@ export class PrivateGate {
       counters[COUNTER.reportsLogged]++;
       clients.expect(report);
     }
-    const infoHash = report.content;
-    this.refusal = refusals.unregistered(contents.get(contents.ownerOf(infoHash) ?? infoHash)?.removalReason);
+    this.refusal = refusals.unregistered(contents.removalReasonOf(report.content));
     counters[COUNTER.refusedByAdmission]++;
     return REFUSED;
   }

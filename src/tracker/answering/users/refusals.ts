@@ -17,6 +17,6 @@ export function tooManyDownloads(limit: number): string {
   return `you may download only ${limit} ${limit === 1 ? 'torrent' : 'torrents'} at a time; finish or stop another one`;
 }
 
-export function unregistered(reason: string | null | undefined): string {
+export function unregistered(reason: string | null): string {
   return reason ? `unregistered torrent: ${reason}` : 'unregistered torrent';
 }

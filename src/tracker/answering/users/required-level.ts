@@ -4,13 +4,13 @@ import type { PrivateChange } from '../../base/user-records.ts';
 import { PrivateChangeError } from './private-change-error.ts';
 
 /** Returns the feature level that a change needs. Members below it would ignore a part of the change. */
-export function levelOf({ site, users, contents, removalReason, totals, removeClients }: PrivateChange): number {
+export function levelOf({ site, users, contents, removeContents, totals, removeClients }: PrivateChange): number {
   const isNew =
     site?.maxDownloads ||
     site?.deniedClientPrefixes?.length ||
     users?.some(({ maxDownloads }) => typeof maxDownloads === 'number') ||
     contents?.some(({ secondHash }) => secondHash) ||
-    removalReason ||
+    removeContents?.length ||
     totals?.length ||
     removeClients;
   return isNew ? LEVELS.presentClients : LEVELS.privateTracker;

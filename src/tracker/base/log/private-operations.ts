@@ -26,6 +26,7 @@ export const KIND = 1;
 export const LENGTH = 2;
 
 export interface LoggedContent extends SiteContent {
+  /** Null unless the content is removed. Empty if the site gave no reason. */
   readonly removalReason: string | null;
 }
 

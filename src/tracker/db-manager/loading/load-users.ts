@@ -1,5 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { textOfHex } from '../../base/log/reports.ts';
+import type { ContentFactors } from '../../base/user-records.ts';
 import { isListed, isRunning, unpackBaselines } from '../../state/users/baseline.ts';
 import type { PresentClients } from '../../state/users/present-clients.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
@@ -7,6 +8,7 @@ import type { ContentNotes } from '../../state/users/site-contents.ts';
 import { JoinedColumn, joined } from '../sql/joined-column.ts';
 import { prepareNumbered } from '../sql/numbered-parameters.ts';
 import {
+  HAS_FACTORS,
   HAS_NOTES,
   hasLevel4,
   hasPrivateTables,
@@ -43,6 +45,9 @@ function* loadRows(db: DatabaseSync, state: PrivateState, now: number): Generato
       yield;
     }
   }
+  const factors = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor
+    FROM SITE_CONTENTS INDEXED BY WITH_FACTORS WHERE ${HAS_FACTORS}`;
+  for (const row of db.prepare(factors).iterate()) yield state.contents.putFactors(row as unknown as ContentFactors);
   if (!state.hasLevel4) return;
   const contents = `SELECT sha1, second_hash AS secondHash, removal_reason AS removalReason FROM SITE_CONTENTS
     WHERE ${HAS_NOTES}`;

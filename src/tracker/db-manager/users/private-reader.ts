@@ -13,6 +13,7 @@ import { cursorAt, positionOf } from './feed-cursor.ts';
 import { type PairRow, presenceOf } from './presence-rows.ts';
 import {
   HAS_FACTORS,
+  HAS_NOTES,
   hasLevel4,
   hasPrivateTables,
   OF_USER,
@@ -34,6 +35,11 @@ export interface PageQuery {
 export interface UsersQuery extends PageQuery {
   /** Only users whose IDs begin with this. */
   readonly prefix?: string | undefined;
+}
+
+export interface ListedContent extends SiteContent {
+  /** Only a removed content has one. It may be empty. */
+  readonly removalReason?: string;
 }
 
 export interface FeedQuery {
@@ -123,16 +129,19 @@ export class PrivateReader {
     return { ...user, totals: rows.slice(0, limit), next: rows.length > limit ? rows[limit - 1].sha1 : null };
   }
 
-  /** Lists the contents whose factors are not both 1, or that have a second hash. */
-  factors({ after = '', limit }: PageQuery): { contents: SiteContent[]; next: string | null } {
+  /** Lists the contents whose factors are not both 1, that have a second hash, or that are removed. */
+  factors({ after = '', limit }: PageQuery): { contents: ListedContent[]; next: string | null } {
     const has = hasLevel4(this.#db);
     const select = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor,
-      ${has ? 'second_hash' : 'NULL'} AS secondHash FROM SITE_CONTENTS`;
+      ${has ? 'second_hash' : 'NULL'} AS secondHash, ${has ? 'removal_reason' : 'NULL'} AS reason FROM SITE_CONTENTS`;
     // By itself, SQLite would visit all contents.
-    const hybrids = `UNION ALL ${select} INDEXED BY WITH_NOTES WHERE second_hash IS NOT NULL AND NOT ${HAS_FACTORS} AND sha1 > ?1`;
-    const sql = `${select} INDEXED BY WITH_FACTORS WHERE ${HAS_FACTORS} AND sha1 > ?1 ${has ? hybrids : ''} ORDER BY sha1 LIMIT ?2`;
-    const rows = this.#all<SiteContent>(sql, after, limit + 1);
-    return { contents: rows.slice(0, limit), next: rows.length > limit ? rows[limit - 1].sha1 : null };
+    const noted = `UNION ALL ${select} INDEXED BY WITH_NOTES WHERE ${HAS_NOTES} AND NOT ${HAS_FACTORS} AND sha1 > ?1`;
+    const sql = `${select} INDEXED BY WITH_FACTORS WHERE ${HAS_FACTORS} AND sha1 > ?1 ${has ? noted : ''} ORDER BY sha1 LIMIT ?2`;
+    const rows = this.#all<SiteContent & { reason: string | null }>(sql, after, limit + 1);
+    const contents = rows
+      .slice(0, limit)
+      .map(({ reason, ...content }) => (reason === null ? content : { ...content, removalReason: reason }));
+    return { contents, next: rows.length > limit ? rows[limit - 1].sha1 : null };
   }
 
   /** @throws {CursorError} */

@@ -88,13 +88,17 @@ export class HttpReplies {
     countLatency(counters, LATENCY_HTTP, performance.now() - arrivedAt, 1);
   }
 
-  /** Returns the reply to a scrape, or undefined like `answer`. */
+  /**
+   * Returns the reply to a scrape, or undefined like `answer`. It is also undefined if the only content is removed. Among several
+   * contents, a removed one has no peers, because a failure would apply to all of them.
+   */
   scrape(infoHashes: readonly Uint8Array[]): Uint8Array | undefined {
     const { table } = this.#state;
     const { announce } = this;
     const entries: ScrapeReplyEntry[] = [];
     for (const infoHash of infoHashes) {
       announce.infoHash.set(infoHash);
+      if (infoHashes.length === 1 && this.#state.admission.isRemoved(announce.infoHashWords, 0)) return undefined;
       const swarm = this.#state.findServed(announce.infoHashWords, 0);
       const known = swarm >= 0;
       entries.push({

@@ -80,7 +80,8 @@ export class MasterHttp {
       if (this.#reply(request, respond, at, this.#sender.warning)) this.#counters[COUNTER.peersNotListed]++;
       else onNoMaster();
     } else if (verdict === REFUSED) {
-      this.#fail(respond, user ? this.#privateGate.refusal : 'this tracker does not serve that content');
+      const gate = this.#privateGate;
+      this.#fail(respond, user ? gate.refusal : gate.contentRefusal(this.#replies.announce.infoHash));
     } else {
       const waiting = this.#waiting[this.#groups.group];
       if (verdict === DROP || waiting.length === MAX_WAITING) this.#fail(respond, OVERLOADED, 503);
@@ -91,7 +92,9 @@ export class MasterHttp {
   }
 
   #scrape(hashes: Uint8Array[], respond: RespondHttp, onNoMaster: () => void): void {
-    if (this.#send(respond, this.#replies.scrape(hashes)!)) this.#counters[COUNTER.httpScrapes]++;
+    const body = this.#replies.scrape(hashes);
+    if (body === undefined) this.#fail(respond, this.#privateGate.contentRefusal(hashes[0]));
+    else if (this.#send(respond, body)) this.#counters[COUNTER.httpScrapes]++;
     else onNoMaster();
   }
 

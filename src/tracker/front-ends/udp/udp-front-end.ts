@@ -1,4 +1,5 @@
-import { REQUEST_ANNOUNCE, REQUEST_CONNECT, REQUEST_SCRAPE } from '../../../bittorrent/bep15.ts';
+import { REQUEST_ANNOUNCE, REQUEST_CONNECT, REQUEST_SCRAPE, SCRAPE_INFO_HASHES } from '../../../bittorrent/bep15.ts';
+import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import { DatagramSlots } from '../../../net/udp/datagram-slots.ts';
 import { BATCH_SLOTS, RECEIVE_STRIDE, type UdpSocket } from '../../../net/udp/udp-socket.ts';
 import { LONG_GATHER_MS } from '../../answering/batch-pace.ts';
@@ -130,14 +131,24 @@ export class UdpFrontEnd {
       replies.answer(received, slot, readsWarnings ? new TextEncoder().encode(this.#sender.warning) : undefined);
       replies.unlisted++;
     } else if (verdict === REFUSED) {
-      replies.refuse(slot, isPrivate ? new TextEncoder().encode(this.#privateGate.refusal) : NOT_ADMITTED);
+      const gate = this.#privateGate;
+      this.#refuse(slot, isPrivate ? gate.refusal : gate.contentRefusal(replies.announce.infoHash));
     }
   }
 
   #scrape(slot: number, now: number): void {
     if (!this.#replies.hasValidId(slot, now)) return;
-    if (this.#state.users.isPrivate) this.#replies.refuse(slot, SCRAPE_NEEDS_HTTP);
-    else this.#replies.scrape(slot);
+    if (this.#state.users.isPrivate) {
+      this.#refuse(slot, SCRAPE_NEEDS_HTTP);
+    } else if (!this.#replies.scrape(slot)) {
+      const { bytes, stride } = this.#socket.received;
+      const at = slot * stride + SCRAPE_INFO_HASHES;
+      this.#refuse(slot, this.#privateGate.contentRefusal(bytes.subarray(at, at + INFO_HASH_BYTES)));
+    }
+  }
+
+  #refuse(slot: number, reason: string): void {
+    this.#replies.refuse(slot, Buffer.from(reason));
   }
 
   #settled(group: number, error: Error | undefined): void {
@@ -207,5 +218,3 @@ export interface UdpFrontEndOptions {
 
 /** For each group of the log. More than the announces of a full group take, unless they are padded. */
 const MOST_WAITING_BYTES = 2 << 20;
-
-const NOT_ADMITTED = new TextEncoder().encode('this tracker does not serve that content');

@@ -220,11 +220,13 @@ export class UdpReplies {
     return true;
   }
 
-  /** Replies to a scrape. @returns false like `answer` */
+  /** Replies to a scrape. @returns false like `answer`, and if its only content is removed */
   scrape(slot: number): boolean {
     const { received, outgoing } = this.#socket;
     const { table } = this.#state;
     const at = slot * received.stride;
+    const isSingle = received.lengths[slot] < SCRAPE_INFO_HASHES + 2 * 20;
+    if (isSingle && this.#state.admission.isRemoved(received.words32, (at + SCRAPE_INFO_HASHES) >> 2)) return false;
     const start = this.#reserve(received.endpointWords, slot * ENDPOINT_WORDS) * outgoing.stride;
     let to = start + writeScrapeReplyHeader(outgoing.view, start, transactionOf(received, slot));
     for (let hash = at + SCRAPE_INFO_HASHES; hash + 20 <= at + received.lengths[slot]; hash += 20) {

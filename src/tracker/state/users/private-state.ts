@@ -10,6 +10,7 @@ import {
 import { readClientKey, readReport, textOfHex } from '../../base/log/reports.ts';
 import { NEW_SITE, type Site, type User } from '../../base/user-records.ts';
 import { DIGEST_SEED, mix, StateHash } from '../../swarms/state-hash.ts';
+import type { ContentAdmission } from '../content-admission.ts';
 import { LimitedClients } from './limited-clients.ts';
 import { PresentClients } from './present-clients.ts';
 import { type ContentNotes, SiteContents } from './site-contents.ts';
@@ -23,7 +24,7 @@ export class PrivateState {
   readonly clients = new PresentClients();
   /** Takes the place of `clients` below feature level 4. */
   readonly limitedClients = new LimitedClients();
-  readonly contents = new SiteContents();
+  readonly contents: SiteContents;
   /**
    * True once the log or the tables have something of level 4. After a restore, that is earlier than the cluster has
    * the level.
@@ -38,6 +39,10 @@ export class PrivateState {
   readonly #byKeyHash = new Map<string, User>();
   /** Whether a user has had a limit of their own. Without any limit, reports of level 3 need not be read. */
   #hasUserLimits = false;
+
+  constructor(admission: ContentAdmission) {
+    this.contents = new SiteContents(admission);
+  }
 
   /** Whether requests need a passkey at this instance. */
   get isPrivate(): boolean {
@@ -112,7 +117,10 @@ export class PrivateState {
       this.limitedClients.forget(id);
     }
     for (const user of users) this.putUser(user);
-    for (const content of contents) this.putContent(content);
+    for (const content of contents) {
+      this.putContent(content);
+      this.contents.putFactors(content);
+    }
   }
 
   // Only `apply` and the loading of the tables may call these three.

@@ -154,9 +154,23 @@ export const privateBatches: Target = {
 /** Files for `users import`. */
 export const passkeyLists: Target = {
   name: 'passkey-lists',
-  covers: ['passkey-list', 'passkey-header', 'exported-table'].map((name) => `cli/admin/private/${name}.ts`),
+  covers: ['passkey-list', 'passkey-header', 'rule-columns', 'exported-table'].map(
+    (name) => `cli/admin/private/${name}.ts`,
+  ),
   refusals: [CommandError],
-  tokens: ['"', ',', '\t', '|', '\r\n', '#', KEY, 'id,passkey\n', 'passkey|note|id\n', 'id  key\n--  ---\n'],
+  tokens: [
+    '"',
+    ',',
+    '\t',
+    '|',
+    '\r\n',
+    '#',
+    KEY,
+    'id,passkey\n',
+    'id,key,enabled,expires\n',
+    'passkey|note|id\n',
+    'id  key\n--  ---\n',
+  ],
   sample(random) {
     const line = () =>
       `${random.integer(0, 9)}${random.pick([',', ' ', '\t'])}${Buffer.from(exactBytes(random, 16)).toString('hex')}`;

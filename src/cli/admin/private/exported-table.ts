@@ -43,6 +43,11 @@ export function layoutsAt(lines: readonly string[], at: number): Layout[] {
   return fits ? [{ names, isDrawn, split, heightAt: () => 1 }] : [];
 }
 
+/** `User ID`, `user_id` and `u.UserID` are the same name. */
+export function plainName(name: string): string {
+  return name.toLowerCase().replace(/^\w+\.(?=\w)|[\s_`*:-]/g, '');
+}
+
 /** Removes the quotes of CSV and SQL, and the `="..."` that keeps Excel from reading a number. */
 function unquote(cell: string): string {
   return cell.replace(/^(?:=|"=")?"(.*?)"{1,3}$|^'(.*)'$/s, '$1$2').trim();

@@ -1,13 +1,15 @@
 // Finds the columns of IDs and passkeys by their names.
 
 import { CommandError } from '../../command-error.ts';
-import { type Layout, layoutsAt } from './exported-table.ts';
+import { type Layout, layoutsAt, plainName } from './exported-table.ts';
+import { type RuleColumn, ruleColumnsOf } from './rule-columns.ts';
 
 export interface Header extends Layout {
   /** The index of the column with the IDs. */
   readonly id: number;
   /** The index of the column with the passkeys. */
   readonly passkey: number;
+  readonly ruleColumns: readonly RuleColumn[];
 }
 
 /** Names as `plainName` returns them. An earlier pattern wins: beside `user_id`, `id` is the number of the row. */
@@ -26,13 +28,17 @@ export function headerAt(lines: readonly string[], at: number, isLenient = false
     // A row can have the values `user` and `key`, but it usually has a number too.
     if (!isLenient && names.some((name) => /^\d+$/.test(name))) continue;
     const named = [...names.keys()].filter((column) => names[column] !== '');
-    let [ids, passkeys] = [bestColumns(names, ID_NAMES), bestColumns(names, PASSKEY_NAMES)];
+    const ruleColumns = ruleColumnsOf(names);
+    let ids = bestColumns(names, ID_NAMES);
+    let passkeys = bestColumns(names, PASSKEY_NAMES);
     if (ids.length === 0 || passkeys.length === 0) {
       if (!isLenient || ids.length + passkeys.length === 0 || named.length < 2) continue;
       const [missing, name] = ids.length === 0 ? ['IDs', 'user_id'] : ['passkeys', 'passkey'];
       // Words with only spaces between them are more likely a title.
       if (named.length > 2 && !layout.isDrawn && !/[\t,;|]/.test(lines[at])) continue;
-      if (named.length > 2) throw unclear(`does not say which column has the ${missing}; name that column ${name}`);
+      if (named.length > 2 || ruleColumns.length > 0) {
+        throw unclear(`does not say which column has the ${missing}; name that column ${name}`);
+      }
       if (ids.length === 0) ids = named.filter((column) => column !== passkeys[0]);
       else passkeys = named.filter((column) => column !== ids[0]);
     }
@@ -46,7 +52,7 @@ export function headerAt(lines: readonly string[], at: number, isLenient = false
       const rivals = columns.map((column) => `"${names[column]}"`).join(' and ');
       throw unclear(`has several columns that could be the ${what}, ${rivals}; remove or rename all but one`);
     }
-    return { ...layout, id: ids[0], passkey: passkeys[0] };
+    return { ...layout, id: ids[0], passkey: passkeys[0], ruleColumns };
   }
   return undefined;
 }
@@ -66,9 +72,4 @@ function bestColumns(names: readonly string[], patterns: readonly RegExp[]): num
   const plain = names.map(plainName);
   const best = patterns.find((pattern) => plain.some((name) => pattern.test(name)));
   return [...plain.keys()].filter((column) => best?.test(plain[column]));
-}
-
-/** `User ID`, `user_id` and `u.UserID` are the same name. */
-function plainName(name: string): string {
-  return name.toLowerCase().replace(/^\w+\.(?=\w)|[\s_`*:-]/g, '');
 }

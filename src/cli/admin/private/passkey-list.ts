@@ -4,20 +4,23 @@ import { PASSKEY, USER_ID } from '../../../tracker/base/user-records.ts';
 import { CommandError } from '../../command-error.ts';
 import { isDecoration } from './exported-table.ts';
 import { areNames, type Header, headerAt, isPasskeyName } from './passkey-header.ts';
+import { type ListedRules, rulesOfRow } from './rule-columns.ts';
 
 /** Maximum number of bad lines to remember. */
 const MAX_BAD_LINES = 10;
 /** The title and the header must be among this many lines. */
 const HEAD_LINES = 100;
-/** A line without a header: two columns, perhaps in quotes or in a frame. Further columns are ignored. */
-const LINE = /^\s*(?:[|│]\s*)?["']?([^\s"',;|│]+)["']?(?:\s*[,;|│]\s*|\s+)["']?([^\s"',;|│]+)["']?(?:[\s,;|│].*)?$/s;
+/** A line without a header: two columns, perhaps in quotes or in a frame, and the rest of the line. */
+const LINE = /^\s*(?:[|│]\s*)?["']?([^\s"',;|│]+)["']?(?:\s*[,;|│]\s*|\s+)["']?([^\s"',;|│]+)["']?([\s,;|│].*)?$/s;
+/** A rest without further values: empty cells, a frame, or a comment. */
+const NO_VALUES = /^[\s,;|│"']*$|^\s+#\s/;
 const COMMENT = /^\s*#/;
 /** A random text, which no title or header has. */
 const KEY_LIKE = /(?=[a-z]{0,15}\d)[a-z\d]{16}|[a-f\d-]{32}/i;
 /** What an export makes of a missing ID, and of a number that was formatted as a fraction. */
 const NO_ID = /^(?:NULL|\d+\.0+)$/;
 
-interface ListedUser {
+interface ListedUser extends Readonly<ListedRules> {
   readonly id: string;
   readonly passkey: string;
 }
@@ -32,18 +35,25 @@ export interface PasskeyList {
   /** Numbers of the lines that were skipped as a title. */
   readonly titleLines: readonly number[];
   /** The names of the columns that were read, if there is a header. */
-  readonly columns: ListedUser | undefined;
+  readonly columns: { readonly id: string; readonly passkey: string } | undefined;
+  /** The columns that were read as rules. */
+  readonly ruleColumns: readonly { readonly name: string; readonly rule: keyof ListedRules }[];
+  /** The names of all other columns. One that has values but no name is called by its position, such as `#3`. */
+  readonly ignoredColumns: readonly string[];
 }
 
 /**
  * Empty lines, frames, footers and lines that begin with `#` are skipped. A header applies to the lines below it, up to the next one.
- * @throws {CommandError} UNCLEAR_COLUMNS or UNREADABLE_TABLE, if users could be misread
+ * @throws {CommandError} UNCLEAR_COLUMNS, UNCLEAR_VALUE or UNREADABLE_TABLE, if users could be misread
  */
 export function parsePasskeyList(text: string): PasskeyList {
   const lines = text.split('\n');
   const head = headOf(lines);
-  const passkeyOf = new Map<string, string>();
+  const users = new Map<string, ListedUser>();
   const passkeys = new Set<string>();
+  const ruleColumns = new Map<string, keyof ListedRules>();
+  const ignoredColumns = new Set<string>();
+  const idsWithoutHeader: string[] = [];
   const firstBadLines: number[] = [];
   const titleLines: number[] = [];
   let badLines = 0;
@@ -55,8 +65,10 @@ export function parsePasskeyList(text: string): PasskeyList {
     if (isDecoration(line)) continue;
     const mayBeLaterHeader = at > head.end && mayBeHeader(lines, at);
     const found = at === head.end ? head.header : mayBeLaterHeader ? headerAt(lines, at) : undefined;
-    if (found !== undefined) header = found;
-    else if (COMMENT.test(line)) {
+    if (found !== undefined) {
+      header = found;
+      for (const { name, kind } of header.ruleColumns) ruleColumns.set(name, kind.rule);
+    } else if (COMMENT.test(line)) {
       // The sign may also be the beginning of a value in another column.
       if (header && Math.min(header.id, header.passkey) > 0 && userUnder(header, line)) reject(at);
     } else if (at < head.end && isTitle(lines, at, head)) titleLines.push(at + 1);
@@ -66,20 +78,55 @@ export function parsePasskeyList(text: string): PasskeyList {
       if (header?.isDrawn && isContinuation(header, line, at)) continue;
       // Above a header, a title can have the shape of a user.
       const isDoubtful = at < head.end && !/[\t,;|]/.test(line);
-      const user = header ? userOfRow(header, row) : isDoubtful ? undefined : userOfLine(line);
-      if (user === undefined || passkeyOf.has(user.id) || passkeys.has(user.passkey)) reject(at);
+      const user = header ? userOfRow(header, row) : isDoubtful ? undefined : userWithoutHeader(line, at);
+      const lacksLineEnd = at + height === lines.length;
+      if (user === undefined || users.has(user.id) || passkeys.has(user.passkey)) reject(at);
       else {
-        passkeyOf.set(user.id, user.passkey);
+        if (lacksLineEnd) refuseCutPasskey(user.passkey, passkeys);
+        const cells = header?.split(row.join('\n')) ?? [];
+        users.set(user.id, { ...user, ...rulesOfRow(header?.ruleColumns ?? [], cells, at + 1) });
         passkeys.add(user.passkey);
+        if (header === undefined) idsWithoutHeader.push(user.id);
+        else for (const name of ignoredIn(header, cells)) ignoredColumns.add(name);
       }
     }
   }
-  if ((badLines > 0 || header !== undefined) && [...passkeyOf.keys()].some(isPasskeyName)) {
+  if ((badLines > 0 || header !== undefined) && [...users.keys()].some(isPasskeyName)) {
     throw unreadable('it has a line for each value, as after \\x in psql');
   }
-  const users = Array.from(passkeyOf, ([id, passkey]) => ({ id, passkey }));
+  if (idsWithoutHeader.length > 0 && idsWithoutHeader.every((id) => PASSKEY.test(id))) {
+    throw needsHeader('both columns could be the passkeys');
+  }
   const columns = header && { id: header.names[header.id], passkey: header.names[header.passkey] };
-  return { users, badLines, firstBadLines, titleLines, columns };
+  return {
+    users: [...users.values()],
+    badLines,
+    firstBadLines,
+    titleLines,
+    columns,
+    ruleColumns: Array.from(ruleColumns, ([name, rule]) => ({ name, rule })),
+    ignoredColumns: [...ignoredColumns],
+  };
+}
+
+/** A file that ends within its last passkey would replace that passkey by its beginning. */
+function refuseCutPasskey(passkey: string, others: ReadonlySet<string>): void {
+  const lengths = new Set(others.values().map(({ length }) => length));
+  if (lengths.size !== 1 || passkey.length >= Math.min(...lengths)) return;
+  throw new CommandError(
+    'UNREADABLE_TABLE',
+    'its last passkey is shorter than all others, so it may be cut short; if it is complete, end it with a line break',
+  );
+}
+
+function ignoredIn({ names, id, passkey, ruleColumns }: Header, cells: readonly string[]): string[] {
+  const isUsed = (column: number) =>
+    column === id || column === passkey || ruleColumns.some(({ index }) => index === column);
+  return names.flatMap((name, column) => {
+    // A frame, or a separator at the end of each line, makes an empty column without a name.
+    if (isUsed(column) || (name === '' && !cells[column])) return [];
+    return [name || `#${column + 1}`];
+  });
 }
 
 interface Head {
@@ -134,17 +181,30 @@ function isContinuation({ split, id, passkey }: Header, line: string, at: number
 function userOfRow(header: Header, row: readonly string[]): ListedUser | undefined {
   // Lines that were added by hand may have another separator.
   const isPlain = header.names.length === 2 && header.id === 0;
-  const user = userUnder(header, row.join('\n')) ?? (isPlain ? userOfLine(row[0]) : undefined);
+  const user =
+    userUnder(header, row.join('\n')) ?? (isPlain && !hasMoreValues(row[0]) ? userOfLine(row[0]) : undefined);
   // Two stray quotes would hide the users between them.
   const hidesUsers = row.length > 1 && row.some((line) => (userUnder(header, line) ?? user)?.id !== user?.id);
   return hidesUsers || NO_ID.test(user?.id ?? '') ? undefined : user;
 }
 
-function userUnder({ split, names, id, passkey }: Header, text: string): ListedUser | undefined {
+function userUnder({ split, names, id, passkey, ruleColumns }: Header, text: string): ListedUser | undefined {
   const cells = split(text) ?? [];
   // A separator inside a value moves the later cells, and another key could take the place of the passkey.
-  const isInPlace = cells.length === names.length || Math.max(id, passkey) === 1;
+  const hasIgnoredTail = Math.max(id, passkey) === 1 && ruleColumns.length === 0 && Boolean(names[2]);
+  const isInPlace = cells.length === names.length || hasIgnoredTail;
   return isInPlace ? validUser(cells[id], cells[passkey]) : undefined;
+}
+
+/** @throws {CommandError} UNCLEAR_COLUMNS */
+function userWithoutHeader(line: string, at: number): ListedUser | undefined {
+  const user = userOfLine(line);
+  if (user !== undefined && hasMoreValues(line)) throw needsHeader(`line ${at + 1} has more than two columns`);
+  return user;
+}
+
+function hasMoreValues(line: string): boolean {
+  return !NO_VALUES.test(LINE.exec(line)?.[3] ?? '');
 }
 
 function userOfLine(line: string): ListedUser | undefined {
@@ -154,6 +214,13 @@ function userOfLine(line: string): ListedUser | undefined {
 
 function validUser(id = '', passkey = ''): ListedUser | undefined {
   return USER_ID.test(id) && PASSKEY.test(passkey) ? { id, passkey } : undefined;
+}
+
+function needsHeader(problem: string): CommandError {
+  return new CommandError(
+    'UNCLEAR_COLUMNS',
+    `${problem}, and there is no header; add a first line that names each column, such as id,passkey`,
+  );
 }
 
 function unreadable(problem: string): CommandError {

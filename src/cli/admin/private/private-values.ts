@@ -60,12 +60,22 @@ export function namedTotals(value: string, before: Record<string, number> = {}):
 
 /** Returns a Unix time in milliseconds. */
 export function expiry(value: string): number | 'never' {
-  if (value === 'never') return value;
+  const time = value === 'never' ? value : timeOf(value);
+  if (time !== undefined) return time;
+  throw new InvalidArgumentError('Give a day such as 2030-01-31, a time such as 2030-01-31T18:00Z, or never.');
+}
+
+/** Returns the Unix time in milliseconds of a day (UTC), or of a time with a zone, as ISO 8601 writes them. */
+export function timeOf(value: string): number | undefined {
   const [, day] = /^(\d{4}-\d\d-\d\d)(?:T\d\d:\d\d(?::\d\d)?(?:Z|[+-]\d\d:\d\d))?$/.exec(value) ?? [];
   const time = Date.parse(value);
   // Date.parse takes 31 February for a day in March.
-  if (day !== undefined && time >= 0 && new Date(day).toISOString().startsWith(day)) return time;
-  throw new InvalidArgumentError('Give a day such as 2030-01-31, a time such as 2030-01-31T18:00Z, or never.');
+  return day !== undefined && time >= 0 && new Date(day).toISOString().startsWith(day) ? time : undefined;
+}
+
+export function userCount(value: string): number {
+  if (/^\d+$/.test(value)) return Number(value);
+  throw new InvalidArgumentError('Give a whole number of users.');
 }
 
 export function clientPrefixes(value: string): string[] {

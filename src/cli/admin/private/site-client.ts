@@ -1,6 +1,8 @@
 import type { z } from 'zod';
+import { SiteSchema } from '../../../api/private-schemas.ts';
 import { MAX_PAGE } from '../../../api/schemas.ts';
 import type { CommandError } from '../../command-error.ts';
+import { printError } from '../../terminal/output.ts';
 import { askApi, askChange } from '../../tracker-client/api-client.ts';
 import { PATIENCE_MS, repeated } from '../../tracker-client/repeated.ts';
 import type { AdminAccess } from '../admin-access.ts';
@@ -45,6 +47,13 @@ export class SiteClient {
       throw error;
     }
   }
+}
+
+export async function warnIfOpen(client: SiteClient): Promise<void> {
+  if ((await client.read('site', SiteSchema)).isPrivate) return;
+  printError(
+    'The tracker is open to all and counts nothing. To require passkeys, run `swarmkeeper site --mode private`.',
+  );
 }
 
 /** What an instance says to a route or field that it does not know. */

@@ -1,7 +1,5 @@
 import { Argument, Option } from '@commander-js/extra-typings';
 import {
-  MAX_CHANGES,
-  SiteSchema,
   type User,
   type UserChange,
   UserDetailSchema,
@@ -10,10 +8,9 @@ import {
 } from '../../../api/private-schemas.ts';
 import { newPasskey } from '../../../tracker/answering/users/passkeys.ts';
 import { CommandError } from '../../command-error.ts';
-import { printError, printJson, printLine } from '../../terminal/output.ts';
+import { printJson, printLine } from '../../terminal/output.ts';
 import { AdminAccess, adminCommand } from '../admin-access.ts';
-import { readListFile } from '../list-file.ts';
-import { type PasskeyList, parsePasskeyList } from './passkey-list.ts';
+import { importUsers } from './import-users.ts';
 import {
   expiry,
   factor,
@@ -22,8 +19,9 @@ import {
   ownMaxDownloads,
   ownPeersPerContent,
   peerId,
+  userCount,
 } from './private-values.ts';
-import { SiteClient } from './site-client.ts';
+import { SiteClient, warnIfOpen } from './site-client.ts';
 import { changeTotals, removeClients, showUser } from './user-details.ts';
 import { rulesOf, userLines } from './user-lines.ts';
 
@@ -51,7 +49,8 @@ Actions:
   revoke USER    delete the passkey, and keep the user
   remove USER    delete the user and all their totals
   import FILE    create users or replace their passkeys. Each line has a user and a passkey, or a header
-                 names the columns id and passkey, as in an export of a database; - reads stdin
+                 names the columns id and passkey, as in an export of a database; - reads stdin.
+                 Columns such as enabled, banned, can_leech and valid_until are applied
   correct USER   replace the totals that --totals names, in the content that --content names
   remove-clients USER
                  remove ghosts: all present clients, or those that match --content and --peer-id
@@ -89,9 +88,16 @@ export function usersCommand() {
     )
     .option('--totals <list>', 'For correct: the new totals, such as uploaded=0,creditedUpload=0', namedTotals)
     .option('--peer-id <hex>', 'For remove-clients: only this peer ID', peerId)
+    .option('--replace', 'For import: revoke the passkeys of users that the list lacks. Their totals stay')
+    .option(
+      '--max-revoked <n>',
+      'With --replace: change nothing if the list lacks more users than this (default: a tenth of them, or 10)',
+      userCount,
+    )
     .option('--json', 'Print one JSON object per line')
     .addHelpText('after', HELP)
     .action(async (action, value = '', { json = false, content: sha1, totals, peerId, ...options }, command) => {
+      const { replace = false, maxRevoked } = options;
       const rules: Rules = {
         isEnabled: options.enabled && options.enabled === 'yes',
         mayLeech: options.mayLeech && options.mayLeech === 'yes',
@@ -112,6 +118,8 @@ export function usersCommand() {
       if (peerId !== undefined && action !== 'remove-clients')
         command.error('error: --peer-id works only with remove-clients');
       if (totals !== undefined && action !== 'correct') command.error('error: --totals works only with correct');
+      if (replace && action !== 'import') command.error('error: --replace works only with import');
+      if (maxRevoked !== undefined && !replace) command.error('error: --max-revoked needs --replace');
       if (action === 'correct' && (sha1 === undefined || totals === undefined)) {
         command.error('error: say what to correct, with --content and --totals');
       }
@@ -123,7 +131,7 @@ export function usersCommand() {
       const client = new SiteClient(await AdminAccess.open(options));
       if (action === 'list') await list(client, value, json);
       else if (action === 'show') await showUser(client, value, json);
-      else if (action === 'import') await importUsers(client, value, rules, json);
+      else if (action === 'import') await importUsers(client, value, { rules, replace, maxRevoked, json });
       else if (action === 'remove-clients') await removeClients(client, value, { sha1, peerId }, json);
       else if (sha1 === undefined && action !== 'correct') await changeUser(client, action, value, rules, json);
       else await changeTotals(client, action, { user: value, sha1: sha1!, ...totals, ...rules }, json);
@@ -167,53 +175,4 @@ async function changeUser(
   else if (action === 'remove') printLine(`Removed ${id} with all totals.`);
   else printLine(`${id}: ${rulesOf(await read()) || 'no special rules'}`);
   if (action === 'add') await warnIfOpen(client);
-}
-
-/** Sends changes of MAX_CHANGES users. After a failure, the same import can be repeated. */
-async function importUsers(client: SiteClient, path: string, rules: Rules, json: boolean): Promise<void> {
-  const { users, badLines, firstBadLines, titleLines, columns } = await readPasskeyList(path);
-  if (users.length === 0) {
-    throw new CommandError(
-      'NO_USERS',
-      `${path} has no users; write an ID and a passkey of 16 to 64 characters on each line, or export a table with the columns id and passkey as CSV`,
-    );
-  }
-  for (let done = 0; done < users.length; done += MAX_CHANGES) {
-    const part = users.slice(done, done + MAX_CHANGES).map((user) => ({ ...user, ...rules }));
-    await client.change('users', { users: part }).catch((error: Error) => {
-      error.message += `. The first ${done} of ${users.length} users are imported`;
-      throw error;
-    });
-  }
-  if (json) printJson({ event: 'imported', users: users.length, badLines, titleLines, columns });
-  else printLine(`Imported ${users.length} ${users.length === 1 ? 'user' : 'users'}.`);
-  if (!json && columns)
-    printLine(`The IDs are from the column "${columns.id}", the passkeys from "${columns.passkey}".`);
-  if (!json && titleLines.length > 0) {
-    printLine(`Skipped the title on ${titleLines.length === 1 ? 'line' : 'lines'} ${titleLines.join(', ')}.`);
-  }
-  await warnIfOpen(client);
-  if (badLines === 0) return;
-  const where = `${firstBadLines.join(', ')}${badLines > firstBadLines.length ? ', ...' : ''}`;
-  throw new CommandError(
-    'BAD_LINES',
-    `${path} has no user with a passkey, or repeats one, on ${badLines === 1 ? `line ${where}` : `${badLines} lines (${where})`}; everything else was imported. Write IDs like 17 or ann_b, not 17.0 or NULL, and passkeys with 16 to 64 letters, digits, _ or -`,
-  );
-}
-
-async function readPasskeyList(path: string): Promise<PasskeyList> {
-  const text = await readListFile(path);
-  try {
-    return parsePasskeyList(text);
-  } catch (error) {
-    if (error instanceof CommandError) error.message = `${path}: ${error.message}. Nothing was imported`;
-    throw error;
-  }
-}
-
-async function warnIfOpen(client: SiteClient): Promise<void> {
-  if ((await client.read('site', SiteSchema)).isPrivate) return;
-  printError(
-    'The tracker is open to all and counts nothing. To require passkeys, run `swarmkeeper site --mode private`.',
-  );
 }

@@ -137,6 +137,7 @@ test('a line that may be a user is named, and never guessed or taken for a title
     [`id\tpasskey\trsskey\n2\t\t${OTHER}\nNULL\t${B}\t\n1\t${A}\t`, [2, 3]],
     [`id|note|rsskey|passkey\n2|a|b|${OTHER}|${B}\n1|||${A}`, [2]],
     [`id,passkey\n2,${OTHER},${B}\n1,${A}`, [2]],
+    [`#DIV/0!,${B}\n1,${A}\n#N/A,${OTHER}`, [1, 3]],
     [`id,passkey\n2.0,${B}\n1,${A}`, [2]],
     [`note,id,passkey\n#one,2,${B}\n,1,${A}`, [2]],
     [`id\tpasskey\tnote\n1\t${A}\t\n2\t${B}\t"a\n3\t${OTHER}\tb"`, [3]],

@@ -14,7 +14,8 @@ const HEAD_LINES = 100;
 const LINE = /^\s*(?:[|│]\s*)?["']?([^\s"',;|│]+)["']?(?:\s*[,;|│]\s*|\s+)["']?([^\s"',;|│]+)["']?([\s,;|│].*)?$/s;
 /** A rest without further values: empty cells, a frame, or a comment. */
 const NO_VALUES = /^[\s,;|│"']*$|^\s+#\s/;
-const COMMENT = /^\s*#/;
+/** A spreadsheet's error in place of an ID, such as `#REF!` or `#N/A`, is no comment. */
+const COMMENT = /^\s*#(?![A-Z/0]+[!?]|N\/A)/;
 /** A random text, which no title or header has. */
 const KEY_LIKE = /(?=[a-z]{0,15}\d)[a-z\d]{16}|[a-f\d-]{32}/i;
 /** What an export makes of a missing ID, and of a number that was formatted as a fraction. */

@@ -43,6 +43,7 @@ export function simulateGenesis(
   const loss = random.pick([0, 0.1, 0.3]);
   const blindness = random.pick([0, 0.2, 0.6]);
   const delayMs = random.pick([1, 20, 200]);
+  const hasOneProposer = seed % 4 === 0;
   let calm = false;
   let names = 0;
   const newMember = () => `m${String(random.integer(10, 99))}-${names++}`;
@@ -104,6 +105,7 @@ export function simulateGenesis(
       self: member,
       stored,
       expect,
+      mayPropose: instance === instances[0] || !hasOneProposer,
       now: timeline.now,
       newCluster: () => `cluster-${names++}`,
     });

@@ -3,7 +3,7 @@ import { loadNative } from '../net/platform.ts';
 import { fileProblem } from '../runtime/files/file-problem.ts';
 import { guardThreadPool } from '../runtime/threads/pool-guard.ts';
 import { CommandError, EXIT_DONE, EXIT_FAILED, EXIT_WRONG_USAGE } from './command-error.ts';
-import { allArguments, CONFIG_VARIABLE, variableOf } from './options/configuration.ts';
+import { allArguments, CONFIG_VARIABLE, runsInstances, variableOf } from './options/configuration.ts';
 import { calledCommand, createProgram } from './program.ts';
 import { START_ENVIRONMENT } from './start-environment.ts';
 import { errorLines, printError, printJson } from './terminal/output.ts';
@@ -59,6 +59,11 @@ async function exitWithoutThreadPool(): Promise<void> {
 async function withSettings(command: CommandUnknownOpts, argv: readonly string[]): Promise<readonly string[]> {
   const [node, script, name, ...args] = argv;
   const all = await allArguments(command, args, START_ENVIRONMENT);
+  if (runsInstances(name)) {
+    const { aboutUnusedVariables } = await import('./options/unused-variables.ts');
+    const warnings = await aboutUnusedVariables(command, START_ENVIRONMENT, createProgram);
+    for (const warning of warnings) printError(`warning: ${warning}`);
+  }
   // Commands that this one starts get what they need as arguments. The same variable may mean something else to them.
   for (const option of command.options) delete process.env[variableOf(option)];
   delete process.env[CONFIG_VARIABLE];

@@ -1,3 +1,4 @@
+import { FOUNDING_NOTICE } from '../../src/cluster/founding-notice.ts';
 import { readableLogLine } from '../../src/runtime/logger.ts';
 
 /** The warnings that a busy machine causes in a correct program: a disk is really slow, or a thread really stood still. */
@@ -19,11 +20,14 @@ const WARNING = /^(?:\S+: )?\d\d:\d\d:\d\d\.\d{3} warn +(?:\S+: )?\S+ /;
 const LATE_FOUNDER =
   /^(?:\S+: )?\d\d:\d\d:\d\d\.\d{3} warn +(?:\S+: )?waiting for \d more instances? to form the cluster /;
 
+/** Nearly every test creates a cluster. `../cluster/founding.test.ts` checks this notice. */
+const NEW_CLUSTER = new RegExp(`^\\S+ warn +(?:\\S+: )?${FOUNDING_NOTICE} `);
+
 /** Returns what a process has written to stderr, without the warnings above. Every other warning stays. */
 export function withoutStalls(stderr: string): string {
   return stderr
     .split('\n')
-    .filter((line) => !isStall(readableLogLine(line)))
+    .filter((line) => !isStall(readableLogLine(line)) && !NEW_CLUSTER.test(readableLogLine(line)))
     .join('\n');
 }
 

@@ -4,9 +4,8 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { documentedEvents, type JsonEvent } from '../harness/documented-events.ts';
 import { ROOT } from '../tiers.ts';
-
-const PAGE = 'docs/reference/events.md';
 
 /** Finds the names of events that are not written beside `event:`. A blank in a name is printed as `-`. */
 const NAMED_ELSEWHERE: Record<string, RegExp> = {
@@ -19,12 +18,7 @@ const NAMED_ELSEWHERE: Record<string, RegExp> = {
 /** Keys beside `event` that are not printed. */
 const NOT_PRINTED = new Set(['text']);
 
-interface Event {
-  readonly name: string;
-  readonly fields: readonly string[];
-}
-
-const printed: Event[] = [
+const printed: JsonEvent[] = [
   ...globSync('src/cli/**/*.ts', { cwd: ROOT, exclude: ['**/*.test.ts', '**/testing'] }).flatMap((file) =>
     eventsIn(read(file)),
   ),
@@ -32,10 +26,10 @@ const printed: Event[] = [
     matches(read(file), pattern).map((name) => ({ name: name.replace(' ', '-'), fields: [] })),
   ),
 ];
-const listed = eventsOfPage();
+const listed = documentedEvents(ROOT);
 
 test('the page lists exactly the events that the commands print', () => {
-  const names = (events: Event[]) => [...new Set(events.map(({ name }) => name))].sort();
+  const names = (events: JsonEvent[]) => [...new Set(events.map(({ name }) => name))].sort();
   assert.deepEqual(names(listed), names(printed));
 });
 
@@ -48,7 +42,7 @@ test('the page names the fields of each event', () => {
 });
 
 /** Returns the object literals whose `event` is a text, or a choice between texts. Fields that are spread into them are not seen. */
-function eventsIn(source: string): Event[] {
+function eventsIn(source: string): JsonEvent[] {
   return [...source.matchAll(/\bevent: (?:[^,\n?]*\? )?'([\w-]+)'(?: : '([\w-]+)')?/g)].flatMap((match) => {
     const fields = keysAfter(source.slice(match.index + match[0].length)).filter((key) => !NOT_PRINTED.has(key));
     return match.slice(1).flatMap((name) => (name === undefined ? [] : [{ name, fields }]));
@@ -65,16 +59,6 @@ function keysAfter(rest: string): string[] {
     else if (depth === 0) outermost += character;
   }
   return matches(outermost, /(?<=,\s*)\w+(?=\s*(?:[:,]|$))/g);
-}
-
-/** Returns the rows of the tables of events. A row with "the same" also has the fields of the row above it. */
-function eventsOfPage(): Event[] {
-  const codeIn = (cell: string) => matches(cell, /(?<=`)[\w-]+(?=`)/g);
-  let fields: string[] = [];
-  return [...read(PAGE).matchAll(/^\| (`.*?) \| .* \| (.*) \|$/gm)].flatMap(([, names, cell]) => {
-    fields = [...(cell.startsWith('the same') ? fields : []), ...codeIn(cell)];
-    return codeIn(names).map((name) => ({ name, fields }));
-  });
 }
 
 function read(path: string): string {

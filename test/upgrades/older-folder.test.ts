@@ -14,8 +14,8 @@ import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { programOf, releasesFrom } from './releases.ts';
 
-/** Set SWARMKEEPER_PEERS to change the number of peers. */
-const PEERS = Number(process.env.SWARMKEEPER_PEERS ?? scaled({ usual: 3_000, soak: 50_000 }));
+/** Set SWARMKEEPER_TEST_PEERS to change the number of peers. */
+const PEERS = Number(process.env.SWARMKEEPER_TEST_PEERS ?? scaled({ usual: 3_000, soak: 50_000 }));
 
 for (const release of releasesFrom('0.1.0')) {
   test(`a data folder of ${release.version} with ${PEERS} peers is opened with everything in it`, async (t) => {

@@ -27,6 +27,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.5.0', commit: '348eabf0', level: 4, libraries: '08551a80' },
   { version: '0.6.0', commit: 'e08745cc', level: 4, libraries: '08551a80' },
   { version: '0.7.0', commit: '08551a80', level: 4, libraries: '08551a80' },
+  { version: '0.8.0', commit: '357f459d', level: 5, libraries: '357f459d' },
 ];
 
 export const LAST_RELEASE: Release = RELEASES.at(-1)!;

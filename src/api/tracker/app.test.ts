@@ -366,7 +366,7 @@ test('returns in the settings how to start another instance and whether this cli
     [local.cluster, local.name, local.group, local.memberGroup],
     ['test', 'one', '239.255.77.69:6969', '239.255.77.70:6970'],
   );
-  assert.match(local.joinCommand, /^bin\/swarmkeeper tracker --cluster test --name test-2 --port 0 /);
+  assert.match(local.joinCommand, /^bin\/swarmkeeper tracker --cluster test --name test-2 --port [1-9]/);
   assert.match(local.version, /^\d+\.\d+\.\d+/);
   assert.deepEqual([local.mayWrite, local.tokenSet, local.replaceAfterSeconds], [false, true, 60]);
   assert.equal((await settings({ host, authorization: 'Bearer secret' })).mayWrite, true);

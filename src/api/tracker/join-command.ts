@@ -1,4 +1,5 @@
 import type { EtcdAccess } from '../../cluster/etcd/etcd.ts';
+import type { MemberStatus } from '../../cluster/replicated-log.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
 import { authority, isLoopback } from '../../net/address.ts';
 import { shellCommand } from '../../runtime/text/shell-command.ts';
@@ -17,22 +18,34 @@ export interface JoinOptions {
   readonly launch?: Launch | null;
 }
 
+/** What the new instance must fit into. */
+interface KnownCluster {
+  readonly clusterId?: string | undefined;
+  readonly members: readonly Pick<MemberStatus, 'name' | 'clientPort' | 'memberPort'>[];
+}
+
+/** Longest part of a name before its number, characters. */
+const LONGEST_STEM = 56;
+const FIRST_USER_PORT = 1_024;
+const HIGHEST_PORT = 65_535;
+
 /** Returns `joinCommand` for the cluster of a running instance. */
 export function joinCommandOf(tracker: Tracker): string {
   const { settings, clientHosts: hosts } = tracker;
-  const { self, members } = tracker.status();
-  const own = members.find(({ id }) => id === self);
+  const status = tracker.status();
+  const own = status.members.find(({ id }) => id === status.self);
   const options = { settings, hosts, member: memberAddress(tracker), launch: parseLaunch(own?.launch) };
-  return joinCommand(options, members.length + 1);
+  return joinCommand(options, status);
 }
 
 /**
  * Returns the command that starts another instance and joins it to the cluster. For a cluster on loopback it can be run as it is.
- * Otherwise, run it on the new machine and replace ADDRESS and FILE with values of that machine. It repeats the original
- * `--expect`, so that an instance that does not find the cluster waits instead of forming a new one.
- * @param number makes the name and folder of the instance unique
+ * Otherwise, run it on the new machine and replace ADDRESS and FILE with values of that machine.
  */
-export function joinCommand({ settings, member, hosts, launch }: JoinOptions, number: number): string {
+export function joinCommand(
+  { settings, member, hosts, launch }: JoinOptions,
+  { clusterId, members }: KnownCluster,
+): string {
   const { cluster, network, etcd, expect } = settings.member;
   const { group } = settings.listening;
   if (launch?.up?.invitation && member !== undefined) {
@@ -43,28 +56,42 @@ export function joinCommand({ settings, member, hosts, launch }: JoinOptions, nu
     );
     return shellCommand(words, launch.isWindows);
   }
-  const name = `${cluster}-${number}`;
+  const name = freeName(cluster, members);
+  // An earlier cluster of this name may have left its folders behind.
+  const folder = clusterId === undefined ? `./${name}` : `./${name}-${clusterId.split('-')[1]}`;
   // Strangers may read this command, so it does not contain the path of the program.
   const program = launch?.program === 'swarmkeeper' ? launch.program : 'bin/swarmkeeper';
   const words = [program, 'tracker', '--cluster', cluster, '--name', name];
-  if (hosts.every(isLoopback)) words.push('--port', '0', '--data', `./${name}`);
+  if (hosts.every(isLoopback)) words.push('--port', String(freePort(members)), '--data', folder);
   else words.push('--host', 'ADDRESS');
   if (settings.hasKey) words.push('--key-file', 'FILE');
   if (etcd !== undefined) words.push(...etcdWords(etcd));
   if (group !== undefined) words.push('--group', authority(group.host, group.port));
   words.push(...networkWords(network));
-  // Multicast may not reach the new machine.
-  const isDistant = network.transport === 'lan' && (!hosts.every(isLoopback) || network.members !== undefined);
-  if (member !== undefined && isDistant) words.push('--member', authority(member.host, member.port));
-  if (expect > 1) words.push('--expect', String(expect));
+  // With --member alone, an instance never founds a second cluster. Behind a broker, only --expect holds it back.
+  if (member !== undefined) words.push('--member', authority(member.host, member.port));
+  if (expect > 1 && (member === undefined || clusterId === undefined)) words.push('--expect', String(expect));
   const withOwnPlace = [...words, '--member-group', '--interval'];
-  // Scripts may compare the command, so keep its order: from --replace-after back to --announce-url.
-  const others = settings.sharedFlags
-    .filter(([flag]) => !withOwnPlace.includes(flag))
-    .toSorted(([a], [b]) => Number(a < b) - Number(a > b));
+  const others = settings.sharedFlags.filter(([flag]) => !withOwnPlace.includes(flag));
   words.push(...others.flatMap((flag) => sharedWords(flag, launch?.isWindows ?? false)));
   words.push('--interval', String(settings.serving.intervalSeconds));
   return words.join(' ');
+}
+
+/** Counts on from the highest number in use: after a replacement, the number of members is itself part of a name. */
+function freeName(cluster: string, members: KnownCluster['members']): string {
+  const stem = `${cluster.slice(0, LONGEST_STEM)}-`;
+  const suffixes = members.filter(({ name }) => name.startsWith(stem)).map(({ name }) => name.slice(stem.length));
+  const numbers = suffixes.filter((suffix) => /^\d{1,6}$/.test(suffix)).map(Number);
+  return stem + (Math.max(members.length, ...numbers) + 1);
+}
+
+/** Returns a port that no member uses, living or dead. It is fixed, because torrents contain it. */
+function freePort(members: KnownCluster['members']): number {
+  const used = members.flatMap(({ clientPort, memberPort = 0 }) => [clientPort, memberPort]);
+  let port = Math.max(FIRST_USER_PORT, ...members.map(({ clientPort }) => clientPort));
+  while (used.includes(port)) port = port === HIGHEST_PORT ? FIRST_USER_PORT : port + 1;
+  return port;
 }
 
 function sharedWords(words: readonly string[], isWindows: boolean): string[] {

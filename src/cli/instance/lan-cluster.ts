@@ -75,10 +75,13 @@ export function invitationLines(invitation: Invitation, instances: readonly List
     instances.length === 1
       ? 'three machines survive the loss of one'
       : 'it survives the loss of this one only if most instances run elsewhere';
-  return [
+  const use = [
     '`swarmkeeper share` and `get` find this tracker from every machine in your network.',
     `From other networks, give them --tracker ${authority(first.hosts[0], first.clientPort)}`,
     '',
+  ];
+  return [
+    ...(first.private ? [] : use),
     `To add another machine to the cluster (${gain}):`,
     `  1. ${key}`,
     `  2. ${command ? `Run there: ${formatCommand(command)}` : 'Run the same command there, with the same key.'}`,

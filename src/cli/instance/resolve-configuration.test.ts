@@ -55,12 +55,12 @@ test('the command that adds an instance repeats the shared flags, without secret
     ['--interval 60 --election-timeout 300', '--election-timeout 300 --interval 60'],
     [
       `--private ${shapes} --commit all --election-timeout 900 --replace-after 5`,
-      '--replace-after 5 --private --election-timeout 900 --commit all ' +
+      '--election-timeout 900 --replace-after 5 --commit all --private ' +
         '--announce-url "/sq/KEY/announce" --announce-url "/announce.php?pid=KEY" --interval 1800',
     ],
   ]) {
     const tracker = Object.assign(new MemoryTracker(), { settings: (await resolve(line)).configuration });
-    assert.equal(joinCommandOf(tracker).split(' --group 239.255.77.69:6969 ')[1], end);
+    assert.equal(joinCommandOf(tracker).split(/ --member \S+ /)[1], end);
   }
 });
 

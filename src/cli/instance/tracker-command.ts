@@ -1,3 +1,5 @@
+import { requireOwnTable } from '../options/configuration.ts';
+import { ownInvocation } from '../options/invocation.ts';
 import { printError, printLine } from '../terminal/output.ts';
 import { checkOptions } from './checked-options.ts';
 import { singleInstanceCommand } from './instance-options.ts';
@@ -13,6 +15,7 @@ export function trackerCommand() {
     )
     .action(async (options, command) => {
       if (options.check) {
+        await requireOwnTable(ownInvocation(command));
         const { certificate } = await checkOptions(options, command);
         const { OperatorFiles } = await import('./operator-files.ts');
         const warnings = [

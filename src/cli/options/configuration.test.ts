@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { Command } from '@commander-js/extra-typings';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import type { CommandName } from '../command-names.ts';
 import { COMMANDS } from '../commands.ts';
-import { allArguments, settingsOf, withConfigOption } from './configuration.ts';
+import { createProgram } from '../program.ts';
+import { allArguments, instanceSettings, settingsOf, withConfigOption } from './configuration.ts';
+import { takesPath } from './home-paths.ts';
 
 const command = new Command('tracker')
   .option('--port <n>', '')
-  .option('--host <address>', '')
+  .option('--host <address>', '', (host, earlier = []) => [...earlier, host])
   .option('--member-port <n>', '')
   .option('--data <folder>', '')
   .option('--json', '')
@@ -117,4 +119,75 @@ test('names the line of a value that its option refuses', async () => {
 test('SWARMKEEPER_UPDATE sets the option of `get`, and not that of `share`', async () => {
   const argumentsOf = (name) => allArguments(new Command(name).option('--update'), [], { SWARMKEEPER_UPDATE: 'true' });
   assert.deepEqual([await argumentsOf('get'), await argumentsOf('share')], [['--update'], []]);
+});
+
+const { commands } = await createProgram();
+
+/** Returns the arguments that a file gives a real command. */
+async function configured(name: string, text: string): Promise<string[]> {
+  const path = join(temporaryFolder(), 'swarmkeeper.toml');
+  writeFileSync(path, text);
+  const real = commands.find((each) => each.name() === name)!;
+  return (await settingsOf(real, ['--config', path], {})).flatMap(({ args }) => args);
+}
+
+test('`up` and `tracker` refuse the settings of the other one, also beside their own', async () => {
+  for (const [name, other] of [
+    ['up', 'tracker'],
+    ['tracker', 'up'],
+  ]) {
+    const message = new RegExp(`line 1: .* move its settings to the table \\[${name}\\], or run .swarmkeeper ${other}`);
+    for (const own of ['', `[${name}]\nport = 1`]) {
+      await assert.rejects(configured(name, `[${other}]\nprivate = true\n${own}`), { code: 'BAD_CONFIG', message });
+    }
+    assert.deepEqual(await configured(name, `[${other}]\n[${name}]\nprivate = true`), ['--private']);
+  }
+});
+
+/** Matches the error that names the absolute form of `films`. */
+const RELATIVE = ({ message }: Error) =>
+  /line 2: .* has a relative path/.test(message) && message.endsWith(resolve('films'));
+
+test('every option of every command refuses a relative path, and takes an absolute one or ~', async () => {
+  let checked = 0;
+  for (const real of commands) {
+    const name = real.name();
+    for (const { long } of real.options.filter((option) => takesPath(option) && option.long !== '--config')) {
+      const fileWith = (value: string) => `[${name}]\n${long.slice(2)} = ${value}`;
+      for (const value of ["'films'", "'./films'", "['~', 'films']"]) {
+        await assert.rejects(configured(name, fileWith(value)), RELATIVE, `${name} ${long}`);
+      }
+      // That file would have to exist.
+      if (long === '--opentracker-config') continue;
+      for (const path of [resolve('films'), '~/films']) {
+        assert.deepEqual(await configured(name, fileWith(`'${path}'`)), [`${long}=${path}`]);
+      }
+      checked++;
+    }
+  }
+  assert.ok(checked > 50, `only ${checked} options were found`);
+});
+
+test('a relative path is refused in the table of the instance, and where a value may be something else', async () => {
+  await assert.rejects(configured('restore', '[up]\ndata = "films"'), RELATIVE);
+  await assert.rejects(configured('get', '[get]\nheader = "@films"'), RELATIVE);
+  await assert.rejects(configured('get', '[get]\nsha256 = "films"'), RELATIVE);
+  const others = await configured('get', `[get]\nheader = "Accept: films"\nsha256 = "${'a'.repeat(64)}"`);
+  assert.equal(others.length, 2);
+  const path = join(temporaryFolder(), 'swarmkeeper.toml');
+  writeFileSync(path, '[tracker]\nadmin-token-file = "films"');
+  await assert.rejects(instanceSettings(path), RELATIVE);
+});
+
+test('a variable may have a relative path', async () => {
+  assert.deepEqual(await argsOf({ environment: { SWARMKEEPER_DATA: 'films' } }), ['--data=films']);
+});
+
+test('a list is refused for an option that would keep only its last value', async () => {
+  for (const line of ['deny-list = ["/a", "/b"]', 'port = [1, 2]', 'broker-ca = ["/a", "/b"]']) {
+    await assert.rejects(configured('tracker', `[tracker]\n${line}`), { message: /line 2: .* cannot be repeated/ });
+  }
+  for (const line of ['viewer = ["192.0.2.1", "::1"]', 'etcd = ["http://a:2379", "http://b:2379"]', 'port = [1, 1]']) {
+    assert.equal((await configured('tracker', `[tracker]\n${line}`)).length, 2);
+  }
 });

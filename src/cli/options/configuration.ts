@@ -1,13 +1,22 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type CommandUnknownOpts, InvalidArgumentError, type Option } from '@commander-js/extra-typings';
 import { nearestName } from '../../runtime/text/nearest-name.ts';
 import type { CommandName } from '../command-names.ts';
 import { START_ENVIRONMENT } from '../start-environment.ts';
-import { badConfig, misreadValue, readConfigurationFile } from './configuration-file.ts';
-import { expandHome, takesPath } from './home-paths.ts';
+import {
+  badConfig,
+  type ConfigurationFile,
+  misreadValue,
+  readConfigurationFile,
+  relativePath,
+} from './configuration-file.ts';
+import { expandHome, pathIn, takesPath } from './home-paths.ts';
+import type { Invocation } from './invocation.ts';
 
 /** Names the configuration file, like `--config`. */
 export const CONFIG_VARIABLE = 'SWARMKEEPER_CONFIG';
 export const CONFIG_OPTION = '--config';
+export const VARIABLE_PREFIX = 'SWARMKEEPER_';
 const OPENTRACKER = 'opentracker-config';
 
 /** The commands whose table describes the instance of a machine. The first one that a file has counts. */
@@ -123,11 +132,26 @@ export interface InstanceSettings {
 export async function instanceSettings(config: string | undefined): Promise<InstanceSettings | undefined> {
   const file = config ?? START_ENVIRONMENT[CONFIG_VARIABLE];
   if (file === undefined) return undefined;
-  const { tables } = await readConfigurationFile(expandHome(file), INSTANCE_COMMANDS[0]);
+  const configuration = await readConfigurationFile(expandHome(file), INSTANCE_COMMANDS[0]);
+  const { tables } = configuration;
   const command = INSTANCE_COMMANDS.find((name) => name in tables);
   if (command === undefined) return undefined;
+  const { singleInstanceCommand } = await import('../instance/instance-options.ts');
+  checkPaths(configuration, command, singleInstanceCommand(command).options);
   const get = (key: string) => valueIn(START_ENVIRONMENT, variableFor(key)) ?? [tables[command][key]].flat()[0];
   return { file, command, get: (key) => get(key)?.toString() };
+}
+
+export function runsInstances(command: string): boolean {
+  return INSTANCE_COMMANDS.some((each) => each === command);
+}
+
+/** @throws {CommandError} BAD_CONFIG if a configuration file is named, but sets nothing for the command */
+export async function requireOwnTable({ command, typed }: Invocation): Promise<void> {
+  const file = configFileOf(typed, START_ENVIRONMENT);
+  if (file === undefined || (await readTable(file, command)).size > 0) return;
+  const name = command.name();
+  throw badConfig(file, `it has no settings for \`${name}\`; put them in the table [${name}], or name another file`);
 }
 
 /** Returns the path of the configuration file, if the arguments or the environment name one. */
@@ -151,7 +175,12 @@ export function variableOf(option: Option): string {
 }
 
 export function variableFor(key: string): string {
-  return `SWARMKEEPER_${key.replaceAll('-', '_').toUpperCase()}`;
+  return VARIABLE_PREFIX + key.replaceAll('-', '_').toUpperCase();
+}
+
+/** Returns whether a variable has our prefix, and a value that is meant for us. */
+export function isSetting(environment: NodeJS.ProcessEnv, variable: string): boolean {
+  return variable.startsWith(VARIABLE_PREFIX) && valueIn(environment, variable) !== undefined;
 }
 
 /** Returns the value of a variable, if it has one that is meant for us. */
@@ -167,9 +196,10 @@ function keyOf({ long = '', negate }: Option): string {
 
 /**
  * Kubernetes describes each service to all containers. If one is called `swarmkeeper`, they get SWARMKEEPER_PORT=tcp://10.0.0.1:6969,
- * which is not meant for us.
+ * SWARMKEEPER_SERVICE_HOST and so on, which are not meant for us.
  */
 function isOfKubernetes(variable: string, value: string): boolean {
+  if (/_SERVICE_(?:HOST|PORT)|_PORT_\d+_/.test(variable)) return true;
   return variable.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(value);
 }
 
@@ -206,7 +236,25 @@ function toArgs(option: Option, { value, source }: Given): readonly string[] {
     const problem = misreadValue(String(each), takesPath(option));
     if (problem !== undefined) throw badConfig(source(), `${keyOf(option)} ${problem}`);
   }
+  if (dropsValues(option, values.map(String))) {
+    throw badConfig(source(), `${keyOf(option)} cannot be repeated; give one value instead of a list`);
+  }
   return values.map((each) => `${long}=${each}`);
+}
+
+/** Returns whether an option would keep only the last of these values. */
+function dropsValues({ parseArg, variadic }: Option, values: readonly string[]): boolean {
+  if (variadic || new Set(values).size < 2) return false;
+  if (parseArg === undefined) return true;
+  const parse = (some: readonly string[]) =>
+    some.reduce<unknown>((earlier, each) => parseArg(each, earlier), undefined);
+  try {
+    return isDeepStrictEqual(parse(values), parse(values.slice(-1)));
+  } catch (error) {
+    // The command reports an invalid value when it parses its arguments.
+    if (error instanceof InvalidArgumentError) return false;
+    throw error;
+  }
 }
 
 /**
@@ -236,7 +284,9 @@ async function opentrackerSettings(
 /** Returns the options in the command's table of a TOML file, and those that it takes from the table of the instance. */
 async function readTable(path: string, command: CommandUnknownOpts): Promise<ReadonlyMap<string, Given>> {
   const name = command.name();
-  const { tables, placeOf } = await readConfigurationFile(path, name);
+  const file = await readConfigurationFile(path, name);
+  const { tables, placeOf } = file;
+  if (runsInstances(name)) refuseOtherInstance(file, name);
   const entriesOf = (table: string) =>
     Object.entries(tables[table] ?? {}).map(
       ([key, value]) => [key, { value, source: () => placeOf(table, key) }] as const,
@@ -249,7 +299,36 @@ async function readTable(path: string, command: CommandUnknownOpts): Promise<Rea
     const advice = meant === undefined ? `see \`swarmkeeper ${name} --help-all\`` : `did you mean ${meant}?`;
     throw badConfig(placeOf(name, unknown), `the table [${name}] has the unknown option ${unknown}; ${advice}`);
   }
+  checkPaths(file, name, command.options);
   const instance = INSTANCE_COMMANDS.find((each) => each in tables);
-  const inherited = instance === undefined ? [] : entriesOf(instance).filter(([key]) => INHERITED[name]?.includes(key));
-  return new Map([...inherited, ...own]);
+  if (instance === undefined) return new Map(own);
+  const isInherited = (key: string) => INHERITED[name]?.includes(key);
+  checkPaths(
+    file,
+    instance,
+    command.options.filter((option) => isInherited(keyOf(option))),
+  );
+  return new Map([...entriesOf(instance).filter(([key]) => isInherited(key)), ...own]);
+}
+
+/** `up` and `tracker` each read only their own table. An instance that ignored the other one could be open instead of private. */
+function refuseOtherInstance({ tables, placeOf }: ConfigurationFile, name: string): void {
+  const other = INSTANCE_COMMANDS.find((each) => each !== name && Object.keys(tables[each] ?? {}).length > 0);
+  if (other === undefined) return;
+  throw badConfig(
+    placeOf(other),
+    `\`${name}\` does not apply the table [${other}]; move its settings to the table [${name}], or run \`swarmkeeper ${other}\` with this file`,
+  );
+}
+
+/** A service, a shell and a job of cron have different working folders, so a relative path would name different files. */
+function checkPaths({ tables, placeOf }: ConfigurationFile, table: string, options: readonly Option[]): void {
+  for (const option of options) {
+    const key = keyOf(option);
+    const values = [tables[table]?.[key]].flat().filter((value) => ['string', 'number'].includes(typeof value));
+    for (const path of values.flatMap((value) => pathIn(option, String(value)) ?? [])) {
+      const problem = misreadValue(path, true) ?? relativePath(path);
+      if (problem !== undefined) throw badConfig(placeOf(table, key), `${key} ${problem}`);
+    }
+  }
 }

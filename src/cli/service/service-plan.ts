@@ -43,9 +43,8 @@ export async function planService(choices: ServiceChoices): Promise<ServicePlan>
   if (account !== undefined && tryTool('id', '--', account) === undefined) {
     throw new CommandError('NO_USER', `this machine has no user ${account}; create it, or name another with --run-as`);
   }
-  const folder = config === undefined ? undefined : process.cwd();
-  const plan = { command: commandOf(['peer', ...args], account), environment: environmentOf(account), folder, account };
-  const odd = [...plan.command, folder ?? '', ...Object.values(plan.environment)].find((text) => /\p{Cc}/u.test(text));
+  const plan = { command: commandOf(['peer', ...args], account), environment: environmentOf(account), account };
+  const odd = [...plan.command, ...Object.values(plan.environment)].find((text) => /\p{Cc}/u.test(text));
   if (odd === undefined) return plan;
   throw new CommandError('BAD_TEXT', `${odd} contains a control character, such as a line break; choose another path`);
 }

@@ -26,10 +26,13 @@ class Founders {
     for (const member of members) this.start(member);
   }
 
-  start(member: string, expect = this.expect): void {
+  start(member: string, expect = this.expect, mayPropose = true): void {
     const stored = this.stored.get(member) ?? NO_GENESIS;
     const { now } = this;
-    this.geneses.set(member, new Genesis({ self: member, stored, expect, now, newCluster: () => `of ${member}` }));
+    this.geneses.set(
+      member,
+      new Genesis({ self: member, stored, expect, mayPropose, now, newCluster: () => `of ${member}` }),
+    );
   }
 
   take(member: string, event: GenesisEvent): void {
@@ -107,6 +110,23 @@ describe('the founding of a cluster', () => {
     const founders = new Founders(1, 'a', 'b');
     founders.live(1_000);
     assert.deepEqual([...founders.outcomes.keys()], ['a']);
+  });
+
+  it('does not happen among instances that may not propose', () => {
+    const founders = new Founders(1);
+    for (const member of 'abc') founders.start(member, 1, false);
+    founders.live(60_000);
+    assert.equal(founders.outcomes.size, 0);
+  });
+
+  it('includes instances that may not propose, whichever ID the proposer has', () => {
+    for (const proposer of 'abc') {
+      const founders = new Founders(3, proposer);
+      for (const member of 'abc'.replace(proposer, '')) founders.start(member, 1, false);
+      founders.live(4_000);
+      const formed = { cluster: `of ${proposer}`, proposer, attempt: 1, members: ['a', 'b', 'c'] };
+      assert.deepEqual([...founders.outcomes.values()], Array(3).fill({ type: 'formed', record: formed }));
+    }
   });
 
   it('joins an existing cluster', () => {

@@ -76,6 +76,12 @@ export class Founding {
     return Math.max(0, expect - 1 - new Set(peers.map(({ incarnation }) => incarnation.member)).size);
   }
 
+  /** True while this instance has no cluster in sight, and may not propose one. */
+  get awaitsCluster(): boolean {
+    const { transport, mayFound } = this.#options;
+    return !mayFound && this.#cluster === null && transport.peers().every(({ cluster }) => cluster === null);
+  }
+
   /** Continues the search; called every few milliseconds. */
   tick(): void {
     const { transport } = this.#options;

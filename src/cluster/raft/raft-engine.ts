@@ -354,7 +354,7 @@ export class RaftEngine implements LogEngine {
     }
     const at = now();
     this.#founding.tick();
-    if (this.#founders.look(this.#founding.awaited, at)) this.#statusChanged = true;
+    if (this.#founders.look(this.#founding, at)) this.#statusChanged = true;
     if (this.#statusChanged) this.#showStatus();
     this.#ticks?.planFor(at + BUSY_TICK_MS, at);
   }

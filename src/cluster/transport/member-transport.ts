@@ -60,12 +60,12 @@ export interface MemberTransport {
    */
   readonly isSearching?: boolean;
   /**
-   * True while neither a member that this instance must join (`--join`) nor any formed cluster has been reached. Other
+   * True while neither a member that this instance must join (`isToJoin`) nor any formed cluster has been reached. Other
    * new instances may be in sight, but this one must not found a cluster with them. `isSearching` is then true too.
    */
   readonly isWaitingToJoin?: boolean;
   /**
-   * Returns false if the members that this instance must join (`--join`) belong to another cluster, or may still reply. If they are
+   * Returns false if the members that this instance must join (`isToJoin`) belong to another cluster, or may still reply. If they are
    * down, any cluster in reach will do.
    */
   mayJoin?(cluster: ClusterId): boolean;

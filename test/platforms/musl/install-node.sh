@@ -31,7 +31,7 @@ rm -r apt ./*.deb ./*.whl
 
 cat >swarmkeeper <<LAUNCHER
 #!/bin/sh
-exec "$folder/node" --disable-warning=ExperimentalWarning "\$SWARMKEEPER_MAIN" "\$@"
+exec "$folder/node" --disable-warning=ExperimentalWarning "\$SWARMKEEPER_TEST_MAIN" "\$@"
 LAUNCHER
 chmod +x node swarmkeeper
 ./node --version

@@ -11,7 +11,7 @@ import { getPart, getRest, runWith, seedingOf, writeFolder } from '../share-get-
 const HOME = process.env.MUSL_NODE_HOME ?? '/opt/swarmkeeper-musl';
 const program = join(HOME, 'swarmkeeper');
 const skip = !existsSync(program) && 'missing: a Node for musl; run test/platforms/musl/install-node.sh';
-const musl = { program, env: { ...process.env, SWARMKEEPER_MAIN: join(ROOT, 'src/cli/main.ts') } };
+const musl = { program, env: { ...process.env, SWARMKEEPER_TEST_MAIN: join(ROOT, 'src/cli/main.ts') } };
 
 /** Checks that a process has loaded musl, the native calls for it, and no glibc. */
 function assertOnMusl(pid: number): void {

@@ -26,12 +26,12 @@ test('repeats what was typed or set by variables, with absolute paths', async ()
   ]);
 });
 
-test('names the configuration file, and repeats only its relative paths', async () => {
+test('names the configuration file, and repeats none of its settings', async () => {
   await using folder = await temporaryFolder();
   const file = join(folder.path, 'a.toml');
-  writeFileSync(file, '[tracker]\nport = 7000\ndata = "films"\nstats-path = "/secret"\n');
-  const expected = [`--config ${file}`, `--data ${resolve('films')}`];
-  assert.deepEqual((await optionsOf(['--config', file])).sort(), expected);
+  writeFileSync(file, '[tracker]\nport = 7000\ndata = "/films"\nstats-path = "/secret"\n');
+  const expected = [`--config ${file}`];
+  assert.deepEqual(await optionsOf(['--config', file]), expected);
   assert.deepEqual(await optionsOf([], { SWARMKEEPER_CONFIG: file }), expected);
 });
 

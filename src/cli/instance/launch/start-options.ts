@@ -1,5 +1,4 @@
-import { isAbsolute, resolve } from 'node:path';
-import type { Option } from '@commander-js/extra-typings';
+import { resolve } from 'node:path';
 import { CONFIG_OPTION, CONFIG_VARIABLE, variableOf } from '../../options/configuration.ts';
 import { flagOf } from '../../options/flags.ts';
 import { expandHome, takesPath } from '../../options/home-paths.ts';
@@ -14,16 +13,11 @@ import { START_ENVIRONMENT } from '../../start-environment.ts';
 export function startOptions({ command, typed, all }: Invocation, environment = START_ENVIRONMENT): string[][] {
   const typedOptions = new Set(optionsIn(command, typed).map(({ option }) => option));
   const given = optionsIn(command, all).filter(({ option }) => option.long !== '--json');
-  const isNeeded = ({ option, value }: GivenOption) =>
-    typedOptions.has(option) || Boolean(environment[variableOf(option)]) || isRelativePath(option, value);
+  const isNeeded = ({ option }: GivenOption) => typedOptions.has(option) || Boolean(environment[variableOf(option)]);
   const options = given.filter(isNeeded).map(wordsOf);
   const config = environment[CONFIG_VARIABLE];
   const isConfigImplied = config && !options.some(([flag]) => flag === CONFIG_OPTION);
   return isConfigImplied ? [[CONFIG_OPTION, resolve(expandHome(config))], ...options] : options;
-}
-
-function isRelativePath(option: Option, value: string | undefined): boolean {
-  return value !== undefined && takesPath(option) && !isAbsolute(expandHome(value));
 }
 
 function wordsOf({ option, value }: GivenOption): string[] {

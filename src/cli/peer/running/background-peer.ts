@@ -121,7 +121,7 @@ async function startPeer(
   if (notice) view.warn(notice);
   const kept = options.fresh ? NOTHING_KEPT : await readKeptOptions(data);
   const file = configurationPath(options);
-  const config = file ? { file: resolve(file), folder: process.cwd() } : kept.config;
+  const config = file ? { file: resolve(file) } : kept.config;
   const configArgs = config ? [`--config=${config.file}`] : [];
   const keptArgs = settingArguments(stillKept(kept, wanted));
   const earlier = formatCommand([...keptArgs, ...(file ? [] : configArgs)]);
@@ -134,9 +134,7 @@ async function startPeer(
     ...(data === undefined ? [] : [`--data=${peerFolder(data)}`]),
     ...configArgs,
   ];
-  // The peer must not keep the current folder busy. But paths in a configuration file start there.
-  const cwd = config?.folder ?? parse(process.cwd()).root;
-  const launching = { args, cwd, data, view, signal: options.signal, needsItsPort: '--api-port' in wanted };
+  const launching = { args, data, view, signal: options.signal, needsItsPort: '--api-port' in wanted };
   const running = await launchPatiently(launching).catch((cause: CommandError) => {
     if (earlier === '' || cause.code === 'INTERRUPTED') throw cause;
     const advice = `It had its earlier options, ${earlier}; \`swarmkeeper peer --background --fresh\` drops them`;
@@ -153,7 +151,6 @@ async function startPeer(
 
 interface Launching {
   readonly args: readonly string[];
-  readonly cwd: string;
   readonly data: string | undefined;
   readonly view: TransferView;
   readonly signal: AbortSignal | undefined;
@@ -183,7 +180,7 @@ async function launchPatiently(launching: Launching): Promise<Launched> {
 }
 
 /** Starts `swarmkeeper peer` in a session of its own, so that it outlives this command and its terminal. */
-async function launch({ args, cwd, data, view, signal }: Launching): Promise<Launched> {
+async function launch({ args, data, view, signal }: Launching): Promise<Launched> {
   makeFolder(lastingFolder(data), PRIVATE_FOLDER);
   const log = join(lastingFolder(data), LOG_FILE);
   // Another command may be starting a peer too. Only the one that runs gets the name of the log.
@@ -192,7 +189,8 @@ async function launch({ args, cwd, data, view, signal }: Launching): Promise<Lau
   try {
     const [file, words] = ownCommand(['peer', ...args, '--json']);
     const child = spawn(file, words, {
-      cwd,
+      // The peer must not keep the current folder busy.
+      cwd: parse(process.cwd()).root,
       stdio: ['ignore', output.fd, output.fd],
       detached: true,
       windowsHide: true,

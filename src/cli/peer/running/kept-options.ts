@@ -22,8 +22,7 @@ import { configurationPath } from './peer-data.ts';
 const KeptOptionsSchema = z.object({
   version: z.literal(1),
   settings: z.record(z.string(), z.array(z.string()).readonly()),
-  /** The configuration file, and the folder in which its relative paths start. */
-  config: z.object({ file: z.string(), folder: z.string() }).optional(),
+  config: z.object({ file: z.string() }).optional(),
   /** The key came from SWARMKEEPER_KEY. Such a key is never saved, because it may be that of a tracker. */
   hadKeyVariable: z.boolean(),
 });
@@ -73,7 +72,7 @@ export async function keepOptions(
   const kept: KeptOptions = {
     version: 1,
     settings: { ...stillKept(earlier, given), ...Object.fromEntries(typed) },
-    config: file === undefined ? earlier.config : { file: resolve(file), folder: process.cwd() },
+    config: file === undefined ? earlier.config : { file: resolve(file) },
     hadKeyVariable,
   };
   makeFolder(optionsFolder(options.data), PRIVATE_FOLDER);

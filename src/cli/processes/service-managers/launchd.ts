@@ -51,7 +51,7 @@ export function launchd(): ServiceManager {
   };
 }
 
-function propertyListOf({ command, environment, folder = homedir() }: ServicePlan, log: string): string {
+function propertyListOf({ command, environment }: ServicePlan, log: string): string {
   const text = (value: string) => `<string>${xmlText(value)}</string>`;
   const variables = Object.entries(environment).map(([name, value]) => `<key>${name}</key>${text(value)}`);
   return `<?xml version="1.0" encoding="UTF-8"?>
@@ -68,7 +68,7 @@ function propertyListOf({ command, environment, folder = homedir() }: ServicePla
   <dict>
     ${variables.join('\n    ')}
   </dict>
-  <key>WorkingDirectory</key>${text(folder)}
+  <key>WorkingDirectory</key>${text(homedir())}
   <key>RunAtLoad</key><true/>
   <key>KeepAlive</key><dict><key>SuccessfulExit</key><false/></dict>
   <key>StandardErrorPath</key>${text(log)}

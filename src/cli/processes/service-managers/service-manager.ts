@@ -9,8 +9,6 @@ export interface ServicePlan {
   /** The absolute path of the program, then its arguments. */
   readonly command: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
-  /** Where relative paths in the configuration file start, if there is one. */
-  readonly folder?: string | undefined;
   /** The user of a system service. */
   readonly account?: string | undefined;
 }

@@ -49,7 +49,7 @@ export function systemd(isSystem: boolean): ServiceManager {
   };
 }
 
-function unitOf({ command: [program, ...args], environment, folder, account }: ServicePlan, isSystem: boolean): string {
+function unitOf({ command: [program, ...args], environment, account }: ServicePlan, isSystem: boolean): string {
   // systemd replaces variables in the arguments, and nowhere else.
   const words = [program, ...args.map((arg) => arg.replaceAll('$', () => '$$'))];
   return [
@@ -65,7 +65,6 @@ function unitOf({ command: [program, ...args], environment, folder, account }: S
     `ExecStart=${words.map(quoted).join(' ')}`,
     ...Object.entries(environment).map(([name, value]) => `Environment=${quoted(`${name}=${value}`)}`),
     // This setting takes no quotes. The slash protects a space or a backslash at the end.
-    ...(folder === undefined ? [] : [`WorkingDirectory=${folder.replaceAll('%', '%%')}/`]),
     ...(account === undefined ? [] : [`User=${account.replaceAll('%', '%%')}`]),
     'StandardOutput=null',
     'StandardError=journal',

@@ -37,7 +37,8 @@ export function windowsTask(): ServiceManager {
 }
 
 /** By default, a task runs with low priority, only on mains power, and for three days at most. */
-function taskOf({ command, folder = homedir() }: ServicePlan, user: string): string {
+function taskOf({ command }: ServicePlan, user: string): string {
+  const folder = homedir();
   const [program, ...args] = command;
   const line = args.map(quoted).join(' ');
   for (const text of [program, line, folder]) {

@@ -20,7 +20,8 @@ export function MembersCard({ settings, mayWrite }: { settings: Settings; mayWri
   const [adding, setAdding] = useState(false);
   const [steppingDown, setSteppingDown] = useState(false);
   const [removing, setRemoving] = useState<Member>();
-  const { members, master: masterId } = clusterSignal.value!;
+  // The live command always fits the current members.
+  const { members, master: masterId, joinCommand = settings.joinCommand } = clusterSignal.value!;
   const master = members.find(({ id }) => id === masterId);
 
   const columns: TableColumn<Member>[] = [
@@ -89,9 +90,9 @@ export function MembersCard({ settings, mayWrite }: { settings: Settings; mayWri
         <p>
           Run this command on the machine of the new instance. The instance finds the others automatically and copies
           their data.
-          {settings.key && ` ${keyAdvice(settings.joinCommand)}`}
+          {settings.key && ` ${keyAdvice(joinCommand)}`}
         </p>
-        <Command text={settings.joinCommand} />
+        <Command text={joinCommand} />
       </Dialog>
       <ConfirmDialog
         open={steppingDown}

@@ -60,7 +60,7 @@ async function withSettings(command: CommandUnknownOpts, argv: readonly string[]
   const [node, script, name, ...args] = argv;
   const all = await allArguments(command, args, START_ENVIRONMENT);
   if (runsInstances(name)) {
-    const { aboutUnusedVariables } = await import('./options/unused-variables.ts');
+    const { aboutUnusedVariables } = await import('./instance/unused-variables.ts');
     const warnings = await aboutUnusedVariables(command, START_ENVIRONMENT, createProgram);
     for (const warning of warnings) printError(`warning: ${warning}`);
   }

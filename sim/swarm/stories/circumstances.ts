@@ -14,7 +14,7 @@ export type Day = (...programs: Program[]) => Promise<void>;
 
 /** By version, for `Lab.release`. */
 export const releases = new Map<string, Program['open']>();
-for (const version of ['0.6.0', '0.7.0'])
+for (const version of ['0.6.0', '0.7.0', '0.8.0'])
   releases.set(version, await simulatedRelease(await sourceOf(releaseOf(version))));
 
 /** Tells a story alone, among hand-outs, and with an upgrade of all machines after its first night. */

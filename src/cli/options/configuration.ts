@@ -136,8 +136,9 @@ export async function instanceSettings(config: string | undefined): Promise<Inst
   const { tables } = configuration;
   const command = INSTANCE_COMMANDS.find((name) => name in tables);
   if (command === undefined) return undefined;
-  const { singleInstanceCommand } = await import('../instance/instance-options.ts');
-  checkPaths(configuration, command, singleInstanceCommand(command).options);
+  const { commandWith } = await import('./flags.ts');
+  const { TRACKER_FLAGS } = await import('./instance-flags.ts');
+  checkPaths(configuration, command, commandWith(command, TRACKER_FLAGS).options);
   const get = (key: string) => valueIn(START_ENVIRONMENT, variableFor(key)) ?? [tables[command][key]].flat()[0];
   return { file, command, get: (key) => get(key)?.toString() };
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { variableOf } from '../options/configuration.ts';
 import { createProgram } from '../program.ts';
-import { variableOf } from './configuration.ts';
 import { aboutUnusedVariables } from './unused-variables.ts';
 
 const program = await createProgram();

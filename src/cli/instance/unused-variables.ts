@@ -1,9 +1,9 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { nearestName } from '../../runtime/text/nearest-name.ts';
-import { LAUNCH_VARIABLE } from '../instance/launch/own-launch.ts';
-import { isSetting, VARIABLE_PREFIX, variableOf } from './configuration.ts';
-import type { Flag } from './flags.ts';
-import { TRACKER_FLAGS } from './instance-flags.ts';
+import { isSetting, VARIABLE_PREFIX, variableOf } from '../options/configuration.ts';
+import type { Flag } from '../options/flags.ts';
+import { TRACKER_FLAGS } from '../options/instance-flags.ts';
+import { LAUNCH_VARIABLE } from './launch/own-launch.ts';
 
 /** These belong to no option. The launcher, the runtime or a test reads them. */
 const INTERNAL = /^SWARMKEEPER_(?:PORTABLE|NOHUP|CRASH_ON_BUG|BUILT_CHECKOUT|TEST_\w+)$/;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { otherUserMissing, runAsNobody } from '../../../test/harness/other-user.ts';
-import { newToken, publishToken, readToken } from './local-token.ts';
+import { publishToken, readToken } from './local-token.ts';
+import { newToken } from './tokens.ts';
 
 /** Nothing listens at these addresses. */
 const HOSTS = ['127.99.99.1', '2001:db8::99'];

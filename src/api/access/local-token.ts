@@ -30,7 +30,7 @@ export function publishToken(token: string, hosts: readonly string[], port: numb
 }
 
 /** Reads the token of this user's server at exactly this address. While that server runs, no other can listen there. */
-function readToken(host: string, port: number): string | undefined {
+export function readToken(host: string, port: number): string | undefined {
   try {
     return isPrivate() ? readFileSync(fileOf(host, port), 'utf8') : undefined;
   } catch {

@@ -1,14 +1,9 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
-import { type TestContext, test } from 'node:test';
-import { HandingOverTracker } from '../../../test/harness/handing-over-tracker.ts';
-import type { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
+import { test } from 'node:test';
 import { otherUserMissing, runAsNobody } from '../../../test/harness/other-user.ts';
 import { systemShowsOwners } from '../../net/tcp/connection-owner.ts';
-import { Logger, SILENT } from '../../runtime/logger.ts';
-import { TestPeerApi } from '../peer/testing/test-peer-api.ts';
-import { API_DEFAULTS } from '../tracker/api-settings.ts';
-import { buildApp } from '../tracker/app.ts';
+import { TestPeerApi } from './testing/test-peer-api.ts';
 
 const skip = otherUserMissing || (!systemShowsOwners && 'this system does not reveal which user owns a connection');
 
@@ -76,20 +71,3 @@ test('refuses reads and writes through a peer by other users of the machine', { 
   assert.deepEqual([status, body], [200, { shares: [] }], 'the own user gets an answer, and nothing was shared');
   assert.equal(content.state, 'seeding');
 });
-
-test('refuses changes of an instance by other users of the machine', { skip }, async (t) => {
-  const tracker = new HandingOverTracker();
-  const port = await serve(t, tracker);
-  const stepDown: Asked = ['POST', '/api/v1/cluster/step-down'];
-  const mode: Asked = ['PUT', '/api/v1/admission/mode', { mode: 'deny' }];
-  assert.deepEqual(await askAsNobody(port, [stepDown, mode, ['GET', '/api/v1/cluster']]), [403, 403, 200]);
-  for (let tries = 0; tries < 5; tries++) await sendAsNobody(port, stepDown);
-  assert.equal((await fetch(`http://127.0.0.1:${port}/api/v1/cluster/step-down`, { method: 'POST' })).status, 200);
-  assert.equal(tracker.stepDowns, 1);
-});
-
-async function serve(t: TestContext, tracker: MemoryTracker): Promise<number> {
-  const app = await buildApp(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT) });
-  t.after(() => app.close());
-  return Number(new URL(await app.listen({ host: '127.0.0.1', port: 0 })).port);
-}

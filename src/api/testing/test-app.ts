@@ -1,7 +1,10 @@
-import type { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
+import { type MemoryTracker, OPERATOR_TOKEN } from '../../../test/harness/memory-tracker.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { API_DEFAULTS } from '../tracker/api-settings.ts';
 import { type AppOptions, buildApp } from '../tracker/app.ts';
+
+/** The headers of an administrator. */
+export const AS_OPERATOR = { authorization: `Bearer ${OPERATOR_TOKEN}` };
 
 /** Serves the API of a tracker in memory, without a socket. */
 export async function appOf(tracker: MemoryTracker, options: Partial<AppOptions> = {}) {

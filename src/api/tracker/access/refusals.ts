@@ -3,35 +3,38 @@ import type { Rights } from '../../cluster-schemas.ts';
 import type { Caller } from './callers.ts';
 import type { RulesInForce } from './member-rules.ts';
 
-const HOW_TO_SEND =
-  'Commands take a token with --admin-token-file or --viewer-token-file, other programs send Authorization: Bearer TOKEN';
-const ADMIN_TOKEN =
-  "an admin token: the file operator.token in an instance's data folder, or the token of its --admin-token-file. Commands take it with --admin-token-file, other programs send Authorization: Bearer TOKEN";
-
 /** Returns the error for a caller who lacks rights. It names the option that would allow the request. */
-export function refusal(caller: Caller, needed: Rights, { closedBy }: RulesInForce): ApiError {
+export function refusal(caller: Caller, needed: Rights, rules: RulesInForce): ApiError {
   if (caller.token === 'blocked') {
     return new ApiError(429, 'TOO_MANY_TRIES', 'your address has sent too many wrong tokens; wait a minute');
   }
-  return new ApiError(401, 'UNAUTHORIZED', explanation(caller, needed, closedBy));
+  const message = needed === 'administrator' ? aboutAdminToken(caller) : aboutViewers(caller, rules);
+  return new ApiError(401, 'UNAUTHORIZED', message);
 }
 
-function explanation({ token, rights, origin }: Caller, needed: Rights, closedBy: RulesInForce['closedBy']): string {
-  if (token === 'wrong')
-    return `the token is wrong; use ${needed === 'administrator' ? '' : 'that of --viewer-token-file, or '}${ADMIN_TOKEN}`;
-  if (needed === 'administrator')
-    return `${token === 'right' ? 'this token allows only reading; ' : ''}this needs ${ADMIN_TOKEN}`;
-  const { address } = origin;
-  if (address === undefined) {
-    return `visitors through a proxy or tunnel need a token, unless the instance has --trusted-proxy for the proxy and --viewer for the visitor. ${HOW_TO_SEND}`;
-  }
-  const cause =
-    rights === 'viewer' ? 'only named viewers may read the addresses of peers' : CAUSES[closedBy ?? 'default'];
-  return `${cause}; start the instance with --viewer ${address}, or send a token. ${HOW_TO_SEND}`;
+const HEADER = 'Authorization: Bearer TOKEN';
+
+function aboutAdminToken({ token }: Caller): string {
+  const advice = `give an admin token with --admin-token-file, or send ${HEADER}. The file operator.token in an instance's data folder has one`;
+  if (token === 'none') return `only administrators may do this; ${advice}`;
+  return `${token === 'wrong' ? 'the token is wrong' : 'this token allows only reading'}; ${advice}`;
+}
+
+function aboutViewers(caller: Caller, rules: RulesInForce): string {
+  const { address } = caller.origin;
+  const options = address === undefined ? '--trusted-proxy and --viewer' : `--viewer ${address}`;
+  const advice = `start an instance with ${options}, or give a token with --viewer-token-file, --admin-token-file or ${HEADER}`;
+  return `${causeFor(caller, rules)}; ${advice}`;
+}
+
+function causeFor({ token, rights, origin }: Caller, { closedBy }: RulesInForce): string {
+  if (token === 'wrong') return 'the token is wrong';
+  if (origin.address === undefined) return 'the headers or the host name of this request show a proxy or tunnel';
+  if (rights === 'viewer') return 'only named viewers may read the addresses of peers';
+  return closedBy === undefined ? 'only machines in its own network may read this tracker' : CAUSES[closedBy];
 }
 
 const CAUSES = {
-  default: 'only machines in its own network may read this tracker',
   options: 'only named viewers may read this tracker',
   'earlier-options': 'this tracker stays closed, because it once had --viewer or a viewer token',
   private: 'this tracker is private',

@@ -3,14 +3,20 @@ import { openSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { HandingOverTracker } from '../../../test/harness/handing-over-tracker.ts';
-import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker.ts';
-import { Logger, SILENT } from '../../runtime/logger.ts';
-import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { ErrorSchema } from '../schemas.ts';
-import { API_DEFAULTS } from '../tracker/api-settings.ts';
-import { type AppOptions, buildApp } from '../tracker/app.ts';
-import { MAX_WRONG_TRIES } from './wrong-tries.ts';
+import { HandingOverTracker } from '../../../../test/harness/handing-over-tracker.ts';
+import { MemoryTracker, OPERATOR_TOKEN, otherMember } from '../../../../test/harness/memory-tracker.ts';
+import { TrustedProxies } from '../../../net/proxies/trusted-proxies.ts';
+import { Logger, SILENT } from '../../../runtime/logger.ts';
+import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { addressBehind } from '../../access/client-address.ts';
+import { MAX_WRONG_TRIES } from '../../access/wrong-tries.ts';
+import { createApp } from '../../create-app.ts';
+import { ErrorSchema } from '../../schemas.ts';
+import { AS_OPERATOR } from '../../testing/test-app.ts';
+import { API_DEFAULTS } from '../api-settings.ts';
+import { type AppOptions, buildApp } from '../app.ts';
+import { ClusterRules } from './cluster-rules.ts';
+import { Guard } from './guard.ts';
 
 const TOKEN = 'correct-horse-battery';
 const SHA1 = '0'.repeat(40);
@@ -19,6 +25,8 @@ const CHANGES = [
   ['POST', '/api/v1/admission/allow', { sha1s: [SHA1] }],
   ['DELETE', '/api/v1/admission/allow', { sha1s: [SHA1] }],
 ] as const;
+
+const NEIGHBOUR = { remoteAddress: '10.231.7.7' };
 
 type Headers = Record<string, string>;
 
@@ -37,8 +45,8 @@ async function startApp(
   return { app, ask };
 }
 
-test('requires the admin token for every change if one is set, even from this machine', async (t) => {
-  const { ask } = await startApp(t, { adminToken: TOKEN });
+test('requires a token for every change, even from this machine', async (t) => {
+  const { ask } = await startApp(t, { adminToken: TOKEN, viewerToken: 'a-token-for-viewers', viewers: ['127.0.0.1'] });
   const right = { authorization: `Bearer ${TOKEN}` };
   const cases: [why: string, from: string, headers: Headers, status: number][] = [
     ['loopback', '127.0.0.1', {}, 401],
@@ -46,9 +54,12 @@ test('requires the admin token for every change if one is set, even from this ma
     ['its own page', '127.0.0.1', { origin: 'http://127.0.0.1:6969', 'sec-fetch-site': 'same-origin' }, 401],
     ['another machine', '192.0.2.1', {}, 401],
     ['the token, from here', '127.0.0.1', right, 204],
+    ["the operator's token", '192.0.2.1', AS_OPERATOR, 204],
     ['the token, from elsewhere by a name', '192.0.2.1', { host: 'tracker.example', ...right }, 204],
     ['the token, through a proxy', '127.0.0.1', { 'x-forwarded-for': '192.0.2.1', ...right }, 204],
+    ['the viewer token', '127.0.0.1', { authorization: 'Bearer a-token-for-viewers' }, 401],
     ['a wrong token', '127.0.0.1', { authorization: 'Bearer correct-horse' }, 401],
+    ['an empty token', '127.0.0.1', { authorization: 'Bearer ' }, 401],
     ['no token at all', '127.0.0.1', { authorization: 'Basic Og==' }, 401],
   ];
   for (const [why, remoteAddress, headers, status] of cases) {
@@ -58,48 +69,16 @@ test('requires the admin token for every change if one is set, even from this ma
   }
 });
 
-test('accepts changes without a token only from this machine, not through a proxy or from pages of other sites', async (t) => {
-  const tracker = new MemoryTracker({ clientHosts: ['192.0.2.7', '2001:db8::7'] });
-  const { ask } = await startApp(t, { allowHosts: ['Tracker.example'] }, tracker);
-  const proxied = {
-    'x-forwarded-for': '192.0.2.1',
-    forwarded: 'for=192.0.2.1',
-    via: '1.1 a',
-    'x-real-ip': '192.0.2.1',
-  };
-  const cases: [why: string, from: string, headers: Headers, status: number][] = [
-    ['loopback', '127.0.0.1', {}, 204],
-    ['loopback by name', '127.0.0.1', { host: 'localhost:6969' }, 204],
-    ['IPv6 loopback', '::1', { host: '[::1]:6969' }, 204],
-    ['mapped loopback', '::ffff:127.0.0.1', {}, 204],
-    ['its own address', '127.0.0.1', { host: '192.0.2.7:6969' }, 204],
-    ['its own IPv6 address', '127.0.0.1', { host: '[2001:DB8::7]:6969' }, 204],
-    ['the name of the machine', '127.0.0.1', { host: `${hostname()}:6969` }, 204],
-    ['a name that was allowed', '127.0.0.1', { host: 'tracker.example:6969' }, 204],
-    ['its own page', '127.0.0.1', { host: 'localhost:6969', origin: 'http://localhost:6969' }, 204],
-    ['another machine', '192.0.2.1', { host: '192.0.2.7:6969' }, 401],
-    ['another machine that claims to be local', '192.0.2.1', {}, 401],
-    ...Object.entries(proxied).map(([name, value]): [string, string, Headers, number] => [
-      `a proxy that says ${name}`,
-      '127.0.0.1',
-      { [name]: value },
-      401,
-    ]),
-    ['a proxy that passes on the address it was asked by', '127.0.0.1', { host: '198.51.100.1' }, 403],
-    ['a rebound name', '127.0.0.1', { host: 'evil.example:6969' }, 403],
-    ['a name that looks local', '127.0.0.1', { host: '127.0.0.1.evil.example' }, 403],
-    ['another site', '127.0.0.1', { origin: 'http://evil.example' }, 403],
-    ['another site, as the browser says', '127.0.0.1', { 'sec-fetch-site': 'cross-site' }, 403],
-    ['another local server', '127.0.0.1', { origin: 'http://127.0.0.1:3000' }, 403],
-    ['another local server, as the browser says', '127.0.0.1', { 'sec-fetch-site': 'same-site' }, 403],
-    ['a sandboxed page', '127.0.0.1', { origin: 'null' }, 403],
-    ['a token where none is set', '192.0.2.1', { authorization: `Bearer ${TOKEN}` }, 401],
-  ];
-  for (const [why, remoteAddress, headers, status] of cases) {
-    for (const [method, url, payload] of CHANGES) {
-      assert.equal((await ask(method, url, headers, { payload, remoteAddress })).status, status, why);
-    }
-  }
+test('refuses to serve a route whose rights nobody has decided', async () => {
+  const app = createApp(new Logger(SILENT));
+  const rules = new ClusterRules(new MemoryTracker(), {});
+  const proxies = new TrustedProxies([]);
+  const addressOf = addressBehind(proxies);
+  new Guard({ rules, proxies, addressOf, runToken: undefined, clientHosts: () => [], statsPath: '/stats' }).protect(
+    app,
+  );
+  assert.throws(() => app.get('/api/v1/secrets', async () => 'secret'), /no row for GET \/api\/v1\/secrets/);
+  await app.close();
 });
 
 test('blocks a source for a while after too many wrong tokens, and no other source', async (t) => {
@@ -109,9 +88,6 @@ test('blocks a source for a while after too many wrong tokens, and no other sour
   for (let i = 0; i < MAX_WRONG_TRIES; i++) assert.equal(await stepDown(`2001:db8::${i}`, `guess-${i}`), 401);
   assert.equal(await stepDown('2001:db8::abcd', TOKEN), 429, 'even the right one, from the same network');
   assert.equal(await stepDown('2001:db8:0:1::1', TOKEN), 200);
-  // Strangers behind a proxy on this machine have its address.
-  for (let i = 0; i < MAX_WRONG_TRIES; i++) assert.equal(await stepDown('127.0.0.1', `guess-${i}`), 401);
-  assert.equal(await stepDown('127.0.0.1', TOKEN), 200);
 });
 
 test('does not block a page that repeats its wrong token while its user looks for the right one', async (t) => {
@@ -122,8 +98,8 @@ test('does not block a page that repeats its wrong token while its user looks fo
   assert.equal(await read(TOKEN), 200);
 });
 
-test('accepts the local token like the admin token, even from a blocked address', async (t) => {
-  const { ask } = await startApp(t, { adminToken: TOKEN, localToken: 'of-this-run' });
+test('accepts the tokens that instances made even from a blocked address', async (t) => {
+  const { ask } = await startApp(t, { adminToken: TOKEN, run: { token: 'of-this-run', file: '/data/run.json' } });
   const status = async (token: string) =>
     (
       await ask(
@@ -134,22 +110,23 @@ test('accepts the local token like the admin token, even from a blocked address'
       )
     ).status;
   for (let i = 0; i < MAX_WRONG_TRIES; i++) assert.equal(await status(`guess-${i}`), 401);
-  assert.deepEqual([await status(TOKEN), await status('of-this-run')], [429, 200]);
+  assert.deepEqual([await status(TOKEN), await status('of-this-run'), await status(OPERATOR_TOKEN)], [429, 200, 200]);
 });
 
 test('answers the API and the metrics only under known host names, however the path is written', async (t) => {
   const { ask } = await startApp(t, { allowHosts: ['tracker.example'] });
-  const known = ['127.0.0.1:6969', '[::1]:6969', '192.0.2.7', 'localhost', 'a.localhost:6969', hostname()];
+  const known = ['127.0.0.1:6969', '[::1]:6969', '10.0.0.1', 'localhost', 'a.localhost:6969', hostname()];
   for (const path of ['/api/v1/cluster', '/api/v1/contents', '/api/v1/settings', '/api/v1/openapi.json', '/metrics']) {
     for (const host of [...known, 'tracker.example:6969'])
-      assert.equal((await ask('GET', path, { host })).status, 200, host);
+      assert.equal((await ask('GET', path, { host }, NEIGHBOUR)).status, 200, host);
     for (const host of ['evil.example:6969', 'tracker.example.evil.example', 'localhost.evil.example', 'a b']) {
-      const { status, code } = await ask('GET', path, { host });
+      const { status, code } = await ask('GET', path, { host }, NEIGHBOUR);
       assert.deepEqual([status, code], [403, 'UNKNOWN_HOST'], host);
     }
   }
-  assert.equal((await ask('GET', '/%61pi/v1/cluster', { host: 'evil.example' })).status, 403);
-  assert.equal((await ask('GET', '/api/v1/events', { host: 'evil.example' })).status, 403);
+  assert.equal((await ask('GET', '/%61pi/v1/cluster', { host: 'evil.example' }, NEIGHBOUR)).status, 403);
+  assert.equal((await ask('GET', '/api/v1/events', { host: 'evil.example' }, NEIGHBOUR)).status, 403);
+  assert.equal((await ask('GET', '/api/v1/cluster', { host: 'evil.example' })).status, 401, 'on this machine');
 });
 
 test('lets pages of other members open event streams, but not pages of other sites', async (t) => {
@@ -168,6 +145,7 @@ test('lets pages of other members open event streams, but not pages of other sit
     [{ ...events, 'accept-language': 'en' }, 200],
     [{ ...events, 'sec-fetch-site': 'cross-site', origin: 'http://192.0.2.8:6970' }, 200],
     [{ ...events, 'sec-fetch-site': 'cross-site', origin: 'http://evil.example' }, 403],
+    [{ ...events, 'sec-fetch-site': 'cross-site', origin: 'https://tracker.example', ...AS_OPERATOR }, 200],
     [{ 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'image' }, 403],
     [{ 'accept-language': 'en', accept: 'image/avif,image/webp,*/*;q=0.8' }, 403],
   ];
@@ -197,13 +175,21 @@ test('refuses announces from browsers, but not from clients that resemble one', 
   }
 });
 
-test('gives backups only to those who may make changes', async (t) => {
-  const { ask } = await startApp(t, { adminToken: TOKEN, viewerToken: 'a-token-for-viewers' });
-  const backup = (token?: string) =>
-    ask('GET', '/api/v1/backup', token === undefined ? {} : { authorization: `Bearer ${token}` });
-  assert.deepEqual(await backup(), { status: 401, code: 'UNAUTHORIZED' });
-  assert.equal((await backup('a-token-for-viewers')).status, 401);
-  assert.equal((await backup(TOKEN)).status, 200);
+test('lets a page of another origin read replies only if it has a token or belongs to a member', async (t) => {
+  const tracker = new MemoryTracker();
+  tracker.others = [otherMember({ address: '10.0.0.8', clientPort: 6970 })];
+  const { app } = await startApp(t, {}, tracker);
+  const mayRead = async (origin: string, headers: Headers = {}) => {
+    const reply = await app.inject({ url: '/api/v1/cluster', headers: { origin, ...headers } });
+    return reply.headers['access-control-allow-origin'] === origin;
+  };
+  assert.equal(await mayRead('http://10.0.0.8:6970'), true);
+  assert.equal(await mayRead('https://tracker.example', AS_OPERATOR), true);
+  assert.equal(await mayRead('http://evil.example'), false);
+  assert.equal(await mayRead('http://evil.example', { authorization: 'Bearer guessed' }), false);
+  const preflight = await app.inject({ method: 'OPTIONS', url: '/api/v1/users', remoteAddress: '192.0.2.1' });
+  assert.match(String(preflight.headers['access-control-allow-headers']), /authorization/);
+  assert.equal(preflight.headers['access-control-allow-credentials'], undefined);
 });
 
 test('logs no token of a request that fails', async (t) => {

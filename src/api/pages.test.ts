@@ -42,19 +42,20 @@ test('serves the entry page at every path a page can have, with a strict content
     assert.equal(reply.headers['cache-control'], 'no-cache');
     const policy = String(reply.headers['content-security-policy']);
     assert.match(policy, /^default-src 'none'; script-src 'self'; style-src 'self'; /);
-    assert.match(policy, /connect-src 'self';/);
     assert.doesNotMatch(policy, /unsafe/);
   }
 });
 
-test('lets pages connect to the given members, except those with IPv6 addresses', async () => {
+test('lets only the cluster pages connect to other servers', async () => {
   await using folder = await builtPages();
-  let origins = ['http://192.0.2.7:6969', 'http://[::1]:6969', "http://x; script-src 'unsafe-inline'"];
-  await using app = await serverOf({ entry: 'index.html', root: folder.path, connectOrigins: () => origins });
-  const policy = async () => (await app.inject({ url: '/', headers: HTML })).headers['content-security-policy'];
-  assert.match(String(await policy()), /connect-src 'self' http:\/\/192\.0\.2\.7:6969;/);
-  origins = ['http://127.0.0.1:7000'];
-  assert.match(String(await policy()), /connect-src 'self' http:\/\/127\.0\.0\.1:7000;/);
+  for (const [entry, allowed] of [
+    ['index.html', '*'],
+    ['peer.html', "'self'"],
+  ] as const) {
+    await using app = await serverOf({ entry, root: folder.path });
+    const { headers } = await app.inject({ url: '/', headers: HTML });
+    assert.ok(String(headers['content-security-policy']).includes(`; connect-src ${allowed};`), entry);
+  }
 });
 
 test('compresses assets for browsers that support it, and lets them be cached for ever', async () => {

@@ -103,7 +103,7 @@ export class MemoryTracker implements Tracker {
   /** The other members of the cluster. */
   others: MemberStatus[] = [];
   /** What the API has passed to `shareRules` and `allowNames`. */
-  rules: string | undefined;
+  rules = this.settings.member.rules;
   namers: readonly string[] = [];
   memberMessagesRefused = 0;
   readonly answerLatency = new Float64Array(LATENCY_BUCKETS);

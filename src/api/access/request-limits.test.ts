@@ -51,11 +51,11 @@ test('limits concurrent requests per address', async (t) => {
   const ask = async (url: string, remoteAddress: string) => (await app.inject({ url, remoteAddress })).statusCode;
   const slow = Array.from({ length: MAX_REQUESTS_PER_SOURCE }, (_, i) => ask('/scrape', `2001:db8::${i}`));
   await waitFor('all of them', () => answers.length === slow.length);
-  assert.equal(await ask('/api/v1/cluster', '2001:db8::ffff'), 429);
-  assert.equal(await ask('/api/v1/cluster', '2001:db8:0:1::1'), 200);
+  assert.equal(await ask('/api/v1/identity', '2001:db8::ffff'), 429);
+  assert.equal(await ask('/api/v1/identity', '2001:db8:0:1::1'), 200);
   for (const answer of answers) answer();
   await Promise.all(slow);
-  assert.equal(await ask('/api/v1/cluster', '2001:db8::ffff'), 200);
+  assert.equal(await ask('/api/v1/identity', '2001:db8::ffff'), 200);
 });
 
 test('limits event streams per address, and takes room from the address that has the most', () => {

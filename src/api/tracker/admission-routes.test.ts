@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { LogFailedError, NotMasterError, UncertainError } from '../../cluster/replicated-log.ts';
 import { AdmissionSchema, ErrorSchema, MAX_ADMISSION_CHANGE } from '../schemas.ts';
-import { appOf } from '../testing/test-app.ts';
+import { operatorsAppOf } from '../testing/test-app.ts';
 
 const sha1Of = (n: number) => n.toString(16).padStart(40, '0');
 
 test('changes the admission lists and mode, and returns the lists in pages', async () => {
   const tracker = new MemoryTracker();
-  await using app = await appOf(tracker);
+  await using app = await operatorsAppOf(tracker);
   const change = async (method: 'POST' | 'DELETE', sha1s: string[]) => {
     const reply = await app.inject({ method, url: '/api/v1/admission/deny', payload: { sha1s } });
     assert.equal(reply.statusCode, 204, reply.body);
@@ -30,7 +30,7 @@ test('changes the admission lists and mode, and returns the lists in pages', asy
 
 test('validates changes of an admission list and limits their size', async () => {
   const tracker = new MemoryTracker();
-  await using app = await appOf(tracker);
+  await using app = await operatorsAppOf(tracker);
   const tooMany = Array.from({ length: MAX_ADMISSION_CHANGE + 1 }, (_, i) => sha1Of(i));
   const cases: [payload: unknown, status: number, message: RegExp][] = [
     [{ sha1s: [] }, 400, /body: sha1s must name at least one/],
@@ -62,7 +62,7 @@ test('validates changes of an admission list and limits their size', async () =>
 
 test('returns 503 and the reason if the log does not accept a change', async () => {
   const tracker = new MemoryTracker();
-  await using app = await appOf(tracker);
+  await using app = await operatorsAppOf(tracker);
   const reasons = [
     [new NotMasterError(undefined), 'NOT_MASTER'],
     [new UncertainError('the master went away'), 'UNCERTAIN'],

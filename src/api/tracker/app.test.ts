@@ -9,8 +9,7 @@ import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker
 import { temporaryFolder } from '../../../test/harness/start-swarmkeeper.ts';
 import { NotMasterError, RemovalError } from '../../cluster/replicated-log.ts';
 import { ClusterSchema, ContentDetailSchema, ContentsSchema, ErrorSchema, SettingsSchema } from '../schemas.ts';
-import { launchOf } from '../testing/launches.ts';
-import { appOf } from '../testing/test-app.ts';
+import { AS_OPERATOR, appOf, operatorsAppOf } from '../testing/test-app.ts';
 
 const sha1Of = (n: number) => n.toString(16).padStart(40, '0');
 
@@ -27,19 +26,6 @@ test('sends log indexes as numbers in the cluster status', async () => {
     cluster.members.map(({ name, role, clientPort }) => ({ name, role, clientPort })),
     [{ name: 'one', role: 'master', clientPort: 6969 }],
   );
-});
-
-test('shows how members were started to clients nearby, to members and to viewers, but not to the internet', async () => {
-  const tracker = new MemoryTracker();
-  tracker.others = [otherMember({ address: '198.51.100.2', launch: JSON.stringify(launchOf()) })];
-  await using app = await appOf(tracker, { adminToken: 'the-token-of-the-operator' });
-  const sees = async (remoteAddress: string, headers = {}) => {
-    const reply = await app.inject({ url: '/api/v1/cluster', remoteAddress, headers });
-    return ClusterSchema.parse(reply.json()).members[1].launch !== null;
-  };
-  for (const address of ['127.0.0.1', '192.168.1.7', '198.51.100.2']) assert.ok(await sees(address), address);
-  assert.ok(await sees('203.0.113.9', { authorization: 'Bearer the-token-of-the-operator' }));
-  assert.ok(!(await sees('203.0.113.9')));
 });
 
 test('tells load balancers whether requests here get replies', async () => {
@@ -128,7 +114,7 @@ test('returns a content with its counts and its peers page by page', async () =>
     lastSeen: 1_000 + i,
   }));
   tracker.add('ab'.repeat(20), { name: 'a film', size: 5, completed: 7, peers });
-  await using app = await appOf(tracker);
+  await using app = await operatorsAppOf(tracker);
   // Capitals in the sha1 are accepted.
   const url = `/api/v1/contents/${'AB'.repeat(20)}`;
   const first = ContentDetailSchema.parse((await app.inject(url)).json());
@@ -156,7 +142,7 @@ test('returns a content with its counts and its peers page by page', async () =>
 });
 
 test('says what is wrong with a bad request', async () => {
-  await using app = await appOf(new MemoryTracker());
+  await using app = await operatorsAppOf(new MemoryTracker());
   const cases: [url: string, status: number, message: RegExp][] = [
     [`/api/v1/contents/${sha1Of(9)}`, 404, /there is no content 0{39}9; no peer has announced it/],
     ['/api/v1/contents/xyz', 400, /params: sha1 must be the 40 hexadecimal digits of a sha1/],
@@ -209,7 +195,7 @@ test('lets authorised clients make the master hand over, and reports the outcome
 });
 
 test('refuses content types that pages of other sites can send without a preflight request', async () => {
-  await using app = await appOf(new MemoryTracker());
+  await using app = await operatorsAppOf(new MemoryTracker());
   for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'multipart/form-data']) {
     const reply = await app.inject({
       method: 'PUT',
@@ -253,6 +239,7 @@ test('describes every route of the API in the OpenAPI document', async () => {
     'DELETE /api/v1/cluster/members/{id}',
     'GET /api/v1/admission',
     'GET /api/v1/backup',
+    'GET /api/v1/caller',
     'GET /api/v1/clients',
     'GET /api/v1/cluster',
     'GET /api/v1/cluster/activity',
@@ -301,7 +288,7 @@ test('describes every route of the API in the OpenAPI document', async () => {
   ]);
 });
 
-test('lets pages of other members read but not write, and pages of other sites do neither', async () => {
+test('lets pages of other members read without a token, but not write', async () => {
   const tracker = new MemoryTracker();
   tracker.others = [otherMember({ address: '127.0.0.1', clientPort: 6970 })];
   await using app = await appOf(tracker);
@@ -315,14 +302,8 @@ test('lets pages of other members read but not write, and pages of other sites d
   }
   assert.equal(await allowed('/metrics', 'http://127.0.0.1:6970'), undefined);
   const headers = { origin: 'http://127.0.0.1:6970', host: '127.0.0.1:6969' };
-  const asked = await app.inject({
-    method: 'OPTIONS',
-    url: '/api/v1/cluster/step-down',
-    headers: { ...headers, 'access-control-request-method': 'POST' },
-  });
-  assert.equal(asked.headers['access-control-allow-origin'], undefined);
   const written = await app.inject({ method: 'POST', url: '/api/v1/cluster/step-down', headers });
-  assert.equal(written.statusCode, 403);
+  assert.equal(written.statusCode, 401);
   assert.equal(tracker.stepDowns, 0);
 });
 
@@ -386,8 +367,8 @@ test('reveals the address of the peer pages only to clients on this machine', as
   await using app = await appOf(new MemoryTracker(), { peerPages: url });
   assert.equal(await peerPages(app), url);
   assert.equal(await peerPages(app, {}, '::1'), url);
-  assert.equal(await peerPages(app, {}, '192.0.2.1'), null);
-  assert.equal(await peerPages(app, { 'x-forwarded-for': '192.0.2.1' }), null);
+  assert.equal(await peerPages(app, AS_OPERATOR, '192.0.2.1'), null);
+  assert.equal(await peerPages(app, { ...AS_OPERATOR, 'x-forwarded-for': '192.0.2.1' }), null);
 });
 
 test('removes a member for authorised clients, or says why it must stay', async () => {
@@ -395,9 +376,9 @@ test('removes a member for authorised clients, or says why it must stay', async 
   const gone = otherMember({ alive: false });
   tracker.others = [gone];
   await using app = await appOf(tracker);
-  const remove = (id: string, remoteAddress = '127.0.0.1') =>
-    app.inject({ method: 'DELETE', url: `/api/v1/cluster/members/${id}`, remoteAddress });
-  assert.equal((await remove(gone.id, '192.0.2.1')).statusCode, 401);
+  const remove = (id: string, headers: object = AS_OPERATOR) =>
+    app.inject({ method: 'DELETE', url: `/api/v1/cluster/members/${id}`, headers });
+  assert.equal((await remove(gone.id, {})).statusCode, 401);
   assert.equal((await remove('two')).statusCode, 400);
   for (const [code, status] of [
     ['MEMBER_ALIVE', 409],
@@ -415,20 +396,17 @@ test('removes a member for authorised clients, or says why it must stay', async 
   assert.equal(ClusterSchema.parse(reply.json()).members.length, 1);
 });
 
-test('serves the pages at every path outside the API', async () => {
+test('serves the pages at every path outside the API, also to strangers, and names no member', async () => {
   await using folder = await temporaryFolder();
   await writeFile(join(folder.path, 'index.html'), '<!doctype html><title>pages</title>');
   const tracker = new MemoryTracker();
   tracker.others = [otherMember({ address: '192.0.2.7', clientPort: 6970 })];
   await using app = await appOf(tracker, { pages: folder.path });
   for (const url of ['/', '/contents']) {
-    const reply = await app.inject({ url, headers: { accept: 'text/html' } });
+    const reply = await app.inject({ url, remoteAddress: '198.51.100.1', headers: { accept: 'text/html' } });
     assert.equal(reply.statusCode, 200);
     assert.match(reply.body, /<title>pages/);
-    assert.match(
-      String(reply.headers['content-security-policy']),
-      /connect-src 'self' http:\/\/127\.0\.0\.1:6969 http:\/\/192\.0\.2\.7:6970;/,
-    );
+    assert.doesNotMatch(JSON.stringify(reply.headers), /192\.0\.2\.7/);
     assert.equal(reply.headers['x-content-type-options'], 'nosniff');
   }
   const nothing = await app.inject({ url: '/api/v1/nothing', headers: { accept: 'text/html' } });

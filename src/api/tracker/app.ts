@@ -93,7 +93,7 @@ export async function buildApp(
   const dumps = new DumpSender(tracker, addressOf, (request) => guard.require(request, 'viewer'));
   const isAlwaysGzipped = options.statsGzip === 'always';
   await app.register(announceRoutes(tracker, proxies, hasFullScrape ? dumps : undefined));
-  await app.register(statsRoute(tracker, { path: statsPath, hasFullScrape, isAlwaysGzipped, dumps, guard }));
+  await app.register(statsRoute(tracker, { path: statsPath, isAlwaysGzipped, dumps, guard }));
   await app.register(healthRoute(tracker));
   await app.register(identityRoute(tracker));
   await app.register(callerRoute(guard, run?.file));

@@ -9,19 +9,21 @@ import { MIN_CLUSTER_MS } from '../event-limits.ts';
 import { EVENT_SCHEMAS, type EventName, type Snapshot, type TimelineEvent } from '../event-schemas.ts';
 import { EventStreams, MAX_STREAMS, streamText } from '../event-streams.ts';
 import { ErrorSchema } from '../schemas.ts';
-import { launchOf } from '../testing/launches.ts';
 import { API_DEFAULTS } from './api-settings.ts';
 import { type AppOptions, buildApp } from './app.ts';
+import { earlyParts } from './early-parts.ts';
 
 const logger = new Logger(SILENT);
 
 async function serverOf(tracker: MemoryTracker, access: Partial<AppOptions> = {}) {
-  const app = await buildApp(tracker, { ...API_DEFAULTS, logger, ...access });
+  const options = { ...API_DEFAULTS, logger, ...access };
+  const early = earlyParts(tracker, options);
+  const app = await buildApp(tracker, options, early);
   await app.listen({ host: '127.0.0.1', port: 0 });
   const { port } = app.server.address() as AddressInfo;
   return {
     url: `http://127.0.0.1:${port}/api/v1/events`,
-    changeAccess: app.changeAccess,
+    changeAccess: (settings) => early.rules.change(settings),
     close: () => app.close(),
     [Symbol.asyncDispose]: () => app.close(),
   };
@@ -119,22 +121,6 @@ test('starts a stream with a snapshot, then sends changes and a sample every sec
   for (const each of [listener, late]) each.response.destroy();
 });
 
-test('streams how members were started only to the clients that may see it', async () => {
-  const tracker = new MemoryTracker();
-  tracker.others = [otherMember({ launch: JSON.stringify(launchOf()) })];
-  await using server = await serverOf(tracker, { trustedProxies: ['127.0.0.1'] });
-  const near = await Listener.open(server.url, { 'x-forwarded-for': '192.168.1.7' });
-  const far = await Listener.open(server.url, { 'x-forwarded-for': '203.0.113.9' });
-  tracker.tellStatus();
-  for (const listener of [near, far]) {
-    await waitFor('the cluster', () => listener.of('cluster').length > 0);
-    for (const event of ['snapshot', 'cluster'] as const) {
-      assert.equal(JSON.stringify(listener.of(event)).includes('my films'), listener === near, event);
-    }
-    listener.response.destroy();
-  }
-});
-
 test('sends the cluster at most four times per second, and now and then without a change', async () => {
   const tracker = new MemoryTracker();
   tracker.others = [otherMember()];
@@ -164,9 +150,8 @@ test('ends the streams when the server closes', async () => {
 
 test('ends the streams of those who may no longer read, and no others', async () => {
   await using server = await serverOf(new MemoryTracker(), { viewerToken: 'the-first', adminToken: 'of-the-admin' });
-  // As if through a proxy, because the user of this machine may always read.
   const listen = (token: string) =>
-    Listener.open(`${server.url}?access_token=${token}`, { 'x-forwarded-for': '192.0.2.1' });
+    Listener.open(`${server.url}?access_token=${token}`);
   const [viewer, admin] = [await listen('the-first'), await listen('of-the-admin')];
   server.changeAccess({ viewerToken: 'the-second', adminToken: 'of-the-admin' });
   await waitFor('the end of one stream', () => viewer.ended);

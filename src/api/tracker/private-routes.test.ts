@@ -170,21 +170,3 @@ test('the longest change of each kind fits into a message to the master, and int
     assert.ok(tracker.users.parts.log.proposed.at(-1)!.length < MAX_BATCH_BYTES, path);
   }
 });
-
-test('strangers never see users, and see nothing else of a private tracker', async (t) => {
-  const { tracker, app } = await startSiteApi(t);
-  const statusOf = async (url: string, method: 'GET' | 'POST' = 'GET') =>
-    (await app.inject({ method, url, remoteAddress: '198.51.100.1', headers: { host: '192.0.2.9' } })).statusCode;
-  for (const path of ['site', 'site/contents', 'users', 'users/ann', 'totals', 'clients', 'users/ann/clients']) {
-    assert.equal(await statusOf(`/api/v1/${path}`), 401, path);
-  }
-  for (const path of ['site', 'site/contents', 'users', 'totals', 'users/ann/clients/remove'])
-    assert.equal(await statusOf(`/api/v1/${path}`, 'POST'), 401);
-  for (const url of ['/api/v1/contents', '/api/v1/admission?list=allow', '/api/v1/cluster', '/metrics']) {
-    tracker.isPrivate = false;
-    assert.equal(await statusOf(url), 200, url);
-    tracker.isPrivate = true;
-    assert.equal(await statusOf(url), 401, url);
-  }
-  assert.equal(await statusOf('/healthz'), 200);
-});

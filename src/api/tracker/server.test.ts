@@ -10,6 +10,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { SAMPLE_MS } from '../event-limits.ts';
 import { ClusterSchema } from '../schemas.ts';
+import { AS_OPERATOR } from '../testing/test-app.ts';
 import { API_DEFAULTS } from './api-settings.ts';
 import { startApi } from './server.ts';
 
@@ -32,10 +33,10 @@ test(
     assert.equal((await fetch(`${base}/nothing`)).status, 404);
     const change = await fetch(`${base}/api/v1/admission/mode`, {
       method: 'PUT',
-      headers: { 'content-type': 'application/json' },
+      headers: { ...AS_OPERATOR, 'content-type': 'application/json' },
       body: '{"mode":"deny"}',
     });
-    assert.equal(change.status, 204, 'no token needed on loopback');
+    assert.equal(change.status, 204);
     assert.equal((await tracker.admission({ list: 'deny', limit: 1 })).mode, 'deny');
     await Promise.all([api.close(), api.close()]);
     await assert.rejects(fetch(`${base}/api/v1/cluster`));

@@ -19,12 +19,18 @@ function parse(line = '') {
 async function resolve(line = '') {
   const command = parse(line);
   const files = await checkOptions(command.opts(), command);
-  return resolveConfiguration(command.opts(), { command, files, folder: '/data', logging: SILENT });
+  return resolveConfiguration(command.opts(), {
+    command,
+    files,
+    folder: '/data',
+    logging: SILENT,
+    operatorToken: 'token',
+  });
 }
 
 test('without options, the command line has the same defaults as the library', async () => {
   const { configuration, api } = await resolve();
-  const { launch: _, ...member } = DEFAULTS.member;
+  const { launch: _, rules: __, ...member } = DEFAULTS.member;
   assert.partialDeepStrictEqual(configuration.member, member);
   assert.deepEqual(configuration.serving, DEFAULTS.serving);
   assert.deepEqual(configuration.webSockets, DEFAULTS.webSockets);

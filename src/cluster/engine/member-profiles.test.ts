@@ -11,7 +11,7 @@ import { decodeProfiles, encodeProfiles, MAX_PROFILES, type MemberProfile } from
 import { PROFILES_FILE, ProfileFile } from './profile-file.ts';
 
 function profile(id: string, boot = 1, launch: string | undefined = `${id} ${boot}`): MemberProfile {
-  return { id, boot, name: id, address: '10.0.0.1', clientPort: 6969, memberPort: 6968, launch };
+  return { id, boot, name: id, address: '10.0.0.1', clientPort: 6969, memberPort: 6968, launch, rules: `of ${id}` };
 }
 
 function peer(member: string, boot = 1): Peer {

@@ -207,7 +207,7 @@ function announceOf(step: Partial<AnnounceStep>): Announce {
   const announce = new Announce();
   announce.infoHash.fill(content + 1);
   announce.family = family;
-  announce.address.set([127, 0, 0, 1]);
+  announce.address.set(family === 4 ? [127, 0, 0, 1] : [0xfd, 0, 0, 1]);
   announce.addressWords[family === 4 ? 2 : 8] = peer + 1;
   announce.event = event;
   announce.left = left;

@@ -17,6 +17,7 @@ import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { Announce } from './announce.ts';
 import { LogGroups } from './log-group.ts';
+import { Namers } from './namers.ts';
 import { ANSWER, PeerInfoSender, WAIT } from './peer-info-sender.ts';
 import { RenewalFeed } from './renewal-feed.ts';
 import { NO_SHORTAGES, TableRoom } from './table-room.ts';
@@ -52,6 +53,7 @@ class Swarm {
   readonly groups: LogGroups;
   readonly sender: PeerInfoSender;
   readonly log = new MemoryLog('a');
+  readonly namers = new Namers();
 
   constructor() {
     const { log } = this;
@@ -62,6 +64,7 @@ class Swarm {
     this.sender = new PeerInfoSender({
       state,
       groups,
+      namers: this.namers,
       counters: newCounters(),
       serving: DEFAULTS.serving,
       room: new TableRoom(state, NO_SHORTAGES),
@@ -107,6 +110,27 @@ class Swarm {
   }
 }
 
+test('a stranger is listed, but gives a content neither a name nor a version', async () => {
+  const after = async (ip: readonly number[], allowed: readonly string[] = []) => {
+    const swarm = new Swarm();
+    swarm.state.featureLevel = NEWEST_LEVEL;
+    swarm.namers.allow(allowed);
+    const announce = announceOf(1, { event: 'started', left: 0 });
+    announce.address.set(ip);
+    announce.name = new TextEncoder().encode('withdrawn.iso');
+    announce.publication = publicationOf(announce.infoHash);
+    swarm.sender.receive(announce, 1);
+    await swarm.settle();
+    const { table } = swarm.state;
+    const isNamed = table.isNamed(table.swarms.find(announce.infoHashWords, 0));
+    return { peers: table.peers, isNamed, isPublished: (swarm.shared[0] & SHARED_PUBLISHED) !== 0 };
+  };
+  assert.deepEqual(await after([203, 0, 113, 7]), { peers: 1, isNamed: false, isPublished: false });
+  const named = { peers: 1, isNamed: true, isPublished: true };
+  assert.deepEqual(await after([10, 231, 7, 7]), named);
+  assert.deepEqual(await after([203, 0, 113, 7], ['203.0.113.0/24']), named);
+});
+
 describe('a content is dated', () => {
   const seeder = (port: number, isPublished = false) => {
     const announce = announceOf(port, { event: 'started', left: 0 });
@@ -132,7 +156,7 @@ describe('a content is dated', () => {
     assert.deepEqual(await after([seeder(1, true), seeder(1, true)]), [published]);
     assert.deepEqual(await after([seeder(1), seeder(1, true), seeder(1, true)]), [SHARED_FIRST, published]);
     const elsewhere = seeder(2, true);
-    elsewhere.address[0]++;
+    elsewhere.address[3]++;
     assert.deepEqual(await after([seeder(1), elsewhere]), [SHARED_FIRST, SHARED_PUBLISHED]);
   });
 

@@ -1,13 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isMemberOrigin, memberOrigins } from './member-origins.ts';
+import { isMemberOrigin } from './member-origins.ts';
 
 const member = (address: string, clientPort: number) => ({ address, clientPort });
-
-test('returns the origins of members with a known address', () => {
-  const members = [member('192.0.2.1', 6969), member('2001:db8::1', 80), member('', 0), member('192.0.2.1', 6969)];
-  assert.deepEqual(memberOrigins(members), ['http://192.0.2.1:6969', 'http://[2001:db8::1]:80']);
-});
 
 test('recognises pages of members, but not of other servers or ports', () => {
   const members = [member('192.0.2.1', 6969), member('2001:db8::1', 80), member('', 0)];

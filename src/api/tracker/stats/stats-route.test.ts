@@ -7,6 +7,7 @@ import { MAX_DOWNLOADS } from './send-dump.ts';
 
 const VIEWER = '192.0.2.1';
 const STRANGER = '198.51.100.1';
+const NEIGHBOUR = '10.231.7.7';
 const SCRAPE = `d5:filesd20:${'a'.repeat(20)}d8:completei1e10:downloadedi3e10:incompletei0eeee`;
 
 async function start(options: Parameters<typeof appOf>[1] = {}) {
@@ -14,7 +15,7 @@ async function start(options: Parameters<typeof appOf>[1] = {}) {
   tracker.add('61'.repeat(20), { completed: 3, peers: [{ host: '192.0.2.7', port: 1, left: 0, lastSeen: 0 }] });
   const app = await appOf(tracker, options);
   const ask = (url: string, remoteAddress = STRANGER, headers: Record<string, string> = {}) =>
-    app.inject({ url, remoteAddress, headers: { host: '192.0.2.9', ...headers } });
+    app.inject({ url, remoteAddress, headers: { host: '127.0.0.1', ...headers } });
   const statuses = (from: string, ...urls: string[]) =>
     Promise.all(urls.map(async (url) => (await ask(url, from)).statusCode));
   return { tracker, ask, statuses, [Symbol.asyncDispose]: () => app.close() };
@@ -22,19 +23,19 @@ async function start(options: Parameters<typeof appOf>[1] = {}) {
 
 const ALL = ['/stats', '/stats?mode=top10', '/stats?mode=tpbs&format=txt', '/stats?mode=statedump'];
 
-test('by default, strangers get the statistics but no list of all contents', async () => {
+test('by default, viewers get the statistics and the lists, and strangers neither', async () => {
   await using app = await start();
-  assert.deepEqual(await app.statuses(STRANGER, ...ALL), [200, 200, 403, 403]);
-  assert.deepEqual(await app.statuses('127.0.0.1', ...ALL), [200, 200, 200, 200]);
-  assert.deepEqual(await app.statuses(STRANGER, '/stats?mode=constructor', '/stats?mode=tpbs&format=x'), [400, 400]);
+  assert.deepEqual(await app.statuses(STRANGER, ...ALL), [401, 401, 401, 401]);
+  assert.deepEqual(await app.statuses(NEIGHBOUR, ...ALL), [200, 200, 200, 200]);
+  assert.deepEqual(await app.statuses(NEIGHBOUR, '/stats?mode=constructor', '/stats?mode=tpbs&format=x'), [400, 400]);
   await app.ask('/scrape');
   assert.equal(app.tracker.asked.length, 1, 'it is an ordinary scrape');
 
   const host = 'tracker.example.org';
-  assert.equal((await app.ask('/stats', STRANGER, { host })).statusCode, 200);
-  assert.equal((await app.ask('/stats', STRANGER, { host, 'sec-fetch-site': 'same-origin' })).statusCode, 403);
-  assert.equal((await app.ask('/stats?mode=statedump', '127.0.0.1', { host })).statusCode, 200);
-  assert.equal((await app.ask('/stats?mode=statedump', '127.0.0.1', { host, 'accept-language': '*' })).statusCode, 403);
+  assert.equal((await app.ask('/stats', NEIGHBOUR, { host })).statusCode, 200);
+  assert.equal((await app.ask('/stats', NEIGHBOUR, { host, 'sec-fetch-site': 'same-origin' })).statusCode, 403);
+  assert.equal((await app.ask('/stats?mode=statedump', NEIGHBOUR, { host })).statusCode, 200);
+  assert.equal((await app.ask('/stats?mode=statedump', NEIGHBOUR, { host, 'accept-language': '*' })).statusCode, 403);
 });
 
 test('lists of all contents are compressed always, or only on request', async () => {
@@ -59,7 +60,7 @@ test('lists of all contents are compressed always, or only on request', async ()
 
 test('the statistics follow the viewers, but the full scrape and the redirect are for everybody', async () => {
   await using app = await start({ viewers: [VIEWER], hasFullScrape: true, redirectUrl: 'https://example.org/' });
-  assert.deepEqual(await app.statuses(STRANGER, ...ALL, '/', '/?pages'), [401, 401, 401, 401, 302, 401]);
+  assert.deepEqual(await app.statuses(STRANGER, ...ALL, '/', '/?pages'), [401, 401, 401, 401, 302, 200]);
   assert.deepEqual(await app.statuses(VIEWER, ...ALL), [200, 200, 200, 200]);
   for (const encoding of ['', 'gzip;q=0, br']) {
     const { payload, headers } = await app.ask('/scrape', STRANGER, { 'accept-encoding': encoding });

@@ -9,9 +9,7 @@ import { STATS_MODES } from './stats-text.ts';
 
 export interface StatsOptions {
   readonly path: string;
-  /** Whether every viewer may have lists of all contents. */
-  readonly hasFullScrape: boolean;
-  /** Whether those lists are compressed also for clients that do not ask for it. */
+  /** Whether the lists of all contents are compressed also for clients that do not ask for it. */
   readonly isAlwaysGzipped: boolean;
   readonly dumps: DumpSender;
   readonly guard: Guard;
@@ -19,7 +17,7 @@ export interface StatsOptions {
 
 /** `GET /stats` as opentracker has it, for the monitoring and the scripts that operators already have. */
 export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPluginAsync {
-  const { path, hasFullScrape, isAlwaysGzipped, dumps, guard } = options;
+  const { path, isAlwaysGzipped, dumps, guard } = options;
   return async (app) => {
     app.get(path, { schema: { hide: true }, exposeHeadRoute: false }, async (request, reply) => {
       const query = new URLSearchParams(request.url.split('?')[1]);
@@ -37,11 +35,7 @@ export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPlug
       }
       if (mode === 'top10' || mode === 'top100') return dumps.send(request, reply, { format: mode });
       const wish = { format: dumpFormatOf(mode, query.get('format') ?? 'ben'), isGzipped: isAlwaysGzipped };
-      const isFresh = guard.has(request, 'named-viewer');
-      if (!isFresh && !hasFullScrape) {
-        throw new ApiError(403, 'FORBIDDEN', 'without --full-scrape, only a --viewer may list all contents');
-      }
-      return dumps.send(request, reply, { ...wish, isFresh });
+      return dumps.send(request, reply, { ...wish, isFresh: guard.has(request, 'named-viewer') });
     });
   };
 }

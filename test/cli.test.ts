@@ -335,7 +335,14 @@ test('an instance reports where it listens, serves there, and stops cleanly afte
     const { hosts, memberPort, pid, ...rest } = listening;
     assert.ok(memberPort > 0 && memberPort !== clientPort);
     assert.equal(pid === instance.pid, command === 'tracker', 'only `up` runs the instance in a separate process');
-    assert.deepEqual(rest, { event: 'listening', clientPort, cluster: 'films', name: 'one', data: dataDir });
+    assert.deepEqual(rest, {
+      event: 'listening',
+      clientPort,
+      cluster: 'films',
+      name: 'one',
+      data: dataDir,
+      private: false,
+    });
 
     const api = new TrackerApi(instance);
     await waitFor('it to be the master', async () => (await api.cluster()).master);

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { loadState } from '../../src/tracker/db-manager/loading/load-state.ts';
+import { readTakeovers } from '../../src/tracker/db-manager/tables/takeovers.ts';
 import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
 import { TrackerState } from '../../src/tracker/state/tracker-state.ts';
 import { announceContents } from '../harness/announce-contents.ts';
@@ -16,6 +18,11 @@ import { programOf, releasesFrom } from './releases.ts';
 
 /** Set SWARMKEEPER_TEST_PEERS to change the number of peers. */
 const PEERS = Number(process.env.SWARMKEEPER_TEST_PEERS ?? scaled({ usual: 3_000, soak: 50_000 }));
+
+function takeoversIn(dataDir: string): number[] {
+  using db = new DatabaseSync(join(dataDir, 'tracker.db'));
+  return readTakeovers(db);
+}
 
 for (const release of releasesFrom('0.1.0')) {
   test(`a data folder of ${release.version} with ${PEERS} peers is opened with everything in it`, async (t) => {
@@ -42,6 +49,8 @@ for (const release of releasesFrom('0.1.0')) {
       assert.equal((await old.stop()).code, 0);
     }
 
+    const earlierTakeovers = takeoversIn(dataDir);
+
     const startedAt = performance.now();
     await using upgraded = await startSwarmkeeper({ dataDir });
     t.diagnostic(`the upgraded instance listens after ${Math.round(performance.now() - startedAt)} ms`);
@@ -52,8 +61,8 @@ for (const release of releasesFrom('0.1.0')) {
       return stored.renewsInMemory;
     });
     assert.equal(await stateOf(upgraded.clientPort), stored.stateHash);
-    // Without takeovers, the hash is that of earlier releases, and includes when the peers were last seen.
-    stored.takeovers = [];
+    // The upgraded instance has changed nothing but the takeovers. Releases before level 5 have none.
+    stored.takeovers = earlierTakeovers;
     assert.equal(stored.stateHash, before);
     const api = new TrackerApi(upgraded);
     for (const { infoHash, name, size } of [contents[0], contents[PEERS - 1]]) {

@@ -1,9 +1,7 @@
-import { isAbsolute, resolve } from 'node:path';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { readUserText, UNDECODABLE } from '../../runtime/files/user-text.ts';
 import { CommandError } from '../command-error.ts';
 import { isCommandName } from '../command-names.ts';
-import { expandHome } from './home-paths.ts';
 
 /** Anything much longer is some other file. */
 const LONGEST_FILE_BYTES = 1 << 20;
@@ -75,12 +73,6 @@ export function misreadValue(value: string, isPath: boolean): string | undefined
   // "C:\temp\new" is valid TOML, with a tab and a line break.
   if (isPath && /\p{Cc}/u.test(value)) return `has a control character; ${BACKSLASHES}`;
   return undefined;
-}
-
-/** Returns what is wrong with a path that depends on the working folder. */
-export function relativePath(path: string): string | undefined {
-  if (isAbsolute(expandHome(path))) return undefined;
-  return `has a relative path, which depends on the working folder; write an absolute one, such as ${resolve(path)}`;
 }
 
 export function badConfig(place: string, problem: string, cause?: unknown): CommandError {

@@ -3,14 +3,8 @@ import { type CommandUnknownOpts, InvalidArgumentError, type Option } from '@com
 import { nearestName } from '../../runtime/text/nearest-name.ts';
 import type { CommandName } from '../command-names.ts';
 import { START_ENVIRONMENT } from '../start-environment.ts';
-import {
-  badConfig,
-  type ConfigurationFile,
-  misreadValue,
-  readConfigurationFile,
-  relativePath,
-} from './configuration-file.ts';
-import { expandHome, pathIn, takesPath } from './home-paths.ts';
+import { badConfig, type ConfigurationFile, misreadValue, readConfigurationFile } from './configuration-file.ts';
+import { expandHome, takesPath } from './home-paths.ts';
 import type { Invocation } from './invocation.ts';
 
 /** Names the configuration file, like `--config`. */
@@ -138,6 +132,7 @@ export async function instanceSettings(config: string | undefined): Promise<Inst
   if (command === undefined) return undefined;
   const { commandWith } = await import('./flags.ts');
   const { TRACKER_FLAGS } = await import('./instance-flags.ts');
+  const { checkPaths } = await import('./configured-paths.ts');
   checkPaths(configuration, command, commandWith(command, TRACKER_FLAGS).options);
   const get = (key: string) => valueIn(START_ENVIRONMENT, variableFor(key)) ?? [tables[command][key]].flat()[0];
   return { file, command, get: (key) => get(key)?.toString() };
@@ -300,6 +295,7 @@ async function readTable(path: string, command: CommandUnknownOpts): Promise<Rea
     const advice = meant === undefined ? `see \`swarmkeeper ${name} --help-all\`` : `did you mean ${meant}?`;
     throw badConfig(placeOf(name, unknown), `the table [${name}] has the unknown option ${unknown}; ${advice}`);
   }
+  const { checkPaths } = await import('./configured-paths.ts');
   checkPaths(file, name, command.options);
   const instance = INSTANCE_COMMANDS.find((each) => each in tables);
   if (instance === undefined) return new Map(own);
@@ -320,16 +316,4 @@ function refuseOtherInstance({ tables, placeOf }: ConfigurationFile, name: strin
     placeOf(other),
     `\`${name}\` does not apply the table [${other}]; move its settings to the table [${name}], or run \`swarmkeeper ${other}\` with this file`,
   );
-}
-
-/** A service, a shell and a job of cron have different working folders, so a relative path would name different files. */
-function checkPaths({ tables, placeOf }: ConfigurationFile, table: string, options: readonly Option[]): void {
-  for (const option of options) {
-    const key = keyOf(option);
-    const values = [tables[table]?.[key]].flat().filter((value) => ['string', 'number'].includes(typeof value));
-    for (const path of values.flatMap((value) => pathIn(option, String(value)) ?? [])) {
-      const problem = misreadValue(path, true) ?? relativePath(path);
-      if (problem !== undefined) throw badConfig(placeOf(table, key), `${key} ${problem}`);
-    }
-  }
 }

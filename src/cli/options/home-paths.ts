@@ -5,7 +5,6 @@ import { lstatSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { sep } from 'node:path';
 import { type Argument, type CommandUnknownOpts, InvalidArgumentError, type Option } from '@commander-js/extra-typings';
-import { isDigestPath } from '../../peer/control/digest-text.ts';
 
 /** Options and arguments take paths if their value has one of these names, as in `--data <folder>`. */
 const PATH_VALUE = /[<[](?:file|folder|path)(?:\.\.\.)?[>\]]$/;
@@ -33,13 +32,6 @@ export function withHomePaths<Declared extends CommandUnknownOpts>(command: Decl
 
 export function takesPath(option: Option): boolean {
   return PATH_VALUE.test(option.flags);
-}
-
-/** Returns the path that a value of an option names, if any. Two options of `get` take a path or something else. */
-export function pathIn(option: Option, value: string): string | undefined {
-  if (option.long === '--header') return value.startsWith('@') ? value.slice(1) : undefined;
-  if (option.long === '--sha256') return isDigestPath(value) ? value : undefined;
-  return takesPath(option) ? value : undefined;
 }
 
 function pathValue(value: string): string {

@@ -2,6 +2,7 @@
 
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { askText } from '../src/cli/tracker-client/api-client.ts';
 import { announcedPort, type Program, startProgram } from './program.ts';
 import { LAUNCHER } from './runner/install.ts';
 
@@ -121,8 +122,7 @@ export class Instance {
 
   /** @throws Error if it refuses */
   async stepDown(): Promise<void> {
-    const response = await fetch(`http://${this.host}:${this.port}/api/v1/cluster/step-down`, { method: 'POST' });
-    if (!response.ok) throw new Error(`step-down: ${response.status} ${await response.text()}`);
+    await askText({ host: this.host, port: this.port }, '/api/v1/cluster/step-down', { method: 'POST' });
   }
 }
 

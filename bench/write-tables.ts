@@ -1,6 +1,8 @@
 /** Swarmkeeper defers the work for its SQLite tables by up to half an hour. A measurement must include that work. */
+
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { askText } from '../src/cli/tracker-client/api-client.ts';
 import { threadSeconds } from './cpu-use.ts';
 import { readMetrics } from './metrics.ts';
 import type { RunningServer } from './server.ts';
@@ -59,10 +61,13 @@ export function tablesSeconds(pid: number): number {
  * @returns false if the instance gave up waiting for the tables
  */
 async function askForUsers(port: number): Promise<boolean> {
-  const response = await fetch(`http://127.0.0.1:${port}/api/v1/users?limit=1`);
-  const reply = await response.text();
-  if (!response.ok && !reply.includes('TABLES_BEHIND')) throw new Error(`cannot make the tables current: ${reply}`);
-  return response.ok;
+  try {
+    await askText({ host: '127.0.0.1', port }, '/api/v1/users?limit=1', { timeoutMs: TABLES_MS });
+    return true;
+  } catch (error) {
+    if ((error as { code?: string }).code === 'TABLES_BEHIND') return false;
+    throw error;
+  }
 }
 
 function walIndexOf(pid: number): string {
@@ -75,3 +80,6 @@ function isCheckpointed(walIndex: string): boolean {
   const bytes = readFileSync(walIndex);
   return bytes.readUInt32LE(COPIED_AT) === bytes.readUInt32LE(WRITTEN_AT);
 }
+
+/** Longer than an instance waits for its tables. */
+const TABLES_MS = 600_000;

@@ -18,6 +18,8 @@ export class Sandbox {
   readonly folder = mkdtempSync(join(tmpdir(), 'swarmkeeper-demo-'));
   readonly memberGroup = formatGroup(randomGroup(MEMBER_GROUP_PORT));
   readonly peerGroup = randomGroup(PEER_GROUP_PORT);
+  /** The admin token of all instances. Unlike their own tokens, it outlasts each of them. */
+  readonly #token = randomBytes(16).toString('base64url');
   readonly #cluster = `demo-${randomBytes(3).toString('hex')}`;
   #commands: Command[] = [];
   readonly #signal: AbortSignal;
@@ -36,10 +38,19 @@ export class Sandbox {
     return join(this.folder, ...names);
   }
 
+  /** Returns the address of a cluster's page. In a terminal, it signs the viewer in. */
+  link(url: string): string {
+    return process.stdout.isTTY ? `${url}#token=${this.#token}` : url;
+  }
+
   /** Starts a command on a free port of loopback, with `path(name)` as its data folder. */
   start(name: string, args: readonly string[]): Command {
     const network = ['--cluster', this.#cluster, '--group', formatGroup(this.peerGroup), '--host', HOST, '--port', '0'];
-    const command = new Command(name, [...args, ...network, '--data', this.path(name)], environment(this.folder));
+    const command = new Command(
+      name,
+      [...args, ...network, '--data', this.path(name)],
+      environment(this.folder, this.#token),
+    );
     this.#commands.push(command);
     return command;
   }
@@ -74,11 +85,11 @@ export class Sandbox {
   }
 }
 
-function environment(folder: string): NodeJS.ProcessEnv {
+function environment(folder: string, token: string): NodeJS.ProcessEnv {
   // These variables set options, and could lead to the user's own cluster.
   const harmless = Object.entries(process.env).filter(([name]) => !/^SWARMKEEPER_(?!BUILT_CHECKOUT$)/.test(name));
   // Servers leave their tokens in TMPDIR, and a killed one cannot remove them.
-  return { ...Object.fromEntries(harmless), TMPDIR: folder };
+  return { ...Object.fromEntries(harmless), TMPDIR: folder, SWARMKEEPER_ADMIN_TOKEN: token };
 }
 
 function randomGroup(port: number): Address {

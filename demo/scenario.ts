@@ -50,7 +50,7 @@ export async function runScenario(sandbox: Sandbox): Promise<void> {
 async function startCluster(sandbox: Sandbox): Promise<Instance[]> {
   const { master, slaves } = await startFounders(sandbox);
   report(`${master.name} is the master; ${slaves[0].name} and ${slaves[1].name} are slaves`);
-  report(`Watch the cluster:  ${slaves[0].url}`);
+  report(`Watch the cluster:  ${sandbox.link(slaves[0].url)}`);
   report('Open it now: the master will be killed in about 15 seconds');
   return [master, ...slaves];
 }

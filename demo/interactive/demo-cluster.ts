@@ -26,8 +26,8 @@ export class DemoCluster {
   }
 
   /**
-   * The instance whose pages the viewer gets. That is the master, because a slave's page cannot load the master's rates from behind
-   * a proxy. Without a master, it is the instance that has run longest, and so has seen the most events.
+   * The instance whose pages the viewer gets. That is the master, whose page has the rates at first hand.
+   * Without a master, it is the instance that has run longest, and so has seen the most events.
    */
   get shown(): Instance | undefined {
     return this.#lastMaster?.command.isRunning ? this.#lastMaster : this.running.at(0);

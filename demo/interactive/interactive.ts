@@ -31,7 +31,7 @@ export async function runInteractive(sandbox: Sandbox, keyboard: Keyboard, signa
     kill: () => cluster.killMaster(),
     add: () => cluster.add(),
     restart: () => cluster.restart(),
-    help: () => printHelp(proxy.url, downloadUrl),
+    help: () => printHelp(sandbox.link(proxy.url), downloadUrl),
   };
   let action: Action | undefined = 'help';
   while (true) {

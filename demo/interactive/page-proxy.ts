@@ -1,5 +1,5 @@
-// A page whose instance dies can switch only to the members that it knew when it was loaded, and it cannot be reloaded.
-// The viewer may replace all of those members, so the demo offers one address that outlives them, as a load balancer would.
+// A page whose instance dies switches to another one, but it cannot be reloaded. The viewer may replace all instances,
+// so the demo offers one address that outlives them, as a load balancer would.
 
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';

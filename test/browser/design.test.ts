@@ -6,6 +6,7 @@ import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { OpenClient } from '../cluster/open-client.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { startCluster } from '../harness/start-cluster.ts';
+import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { assertAccessibleIn, browserMissing, TestBrowser, waitOnPage } from './browser.ts';
 
@@ -25,7 +26,7 @@ test('the design on the pages of a slave', { skip: browserMissing }, async (t) =
   const infoHash = new Uint8Array(20).fill(0xff);
   const servers = cluster.instances.map(({ url }) => url);
 
-  await browser.visit(slave.url, { servers, serversMayGo: true }, async (page) => {
+  await browser.visit(await new TrackerApi(slave).link(), { servers, serversMayGo: true }, async (page) => {
     const card = ({ listening }) =>
       page.getByRole('list', { name: 'Instances' }).getByRole('listitem').filter({ hasText: listening.name });
 

@@ -44,7 +44,7 @@ describe('a page of another website', { skip: browserMissing }, () => {
         })()`,
       );
       await waitFor('a reply for each path', () => answers.size >= 3);
-      assert.deepEqual([...answers].sort(), ['/announce 403', '/api/v1/cluster/step-down 403', '/api/v1/events 403']);
+      assert.deepEqual([...answers].sort(), ['/announce 403', '/api/v1/cluster/step-down 401', '/api/v1/events 403']);
     });
     const api = new TrackerApi(instance);
     assert.deepEqual(await api.contents(), []);

@@ -6,7 +6,6 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../../src/api/schemas.ts';
-import { memberOrigins } from '../../src/api/tracker/member-origins.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { browserMissing, type Page, TestBrowser } from './browser.ts';
@@ -51,7 +50,7 @@ console.log(`Wrote ${ANIMATION} (${Math.round(statSync(ANIMATION).size / 1_000)}
 
 async function membersOf(url: string): Promise<string[]> {
   const { members } = (await (await fetch(`${url}api/v1/cluster`)).json()) as Cluster;
-  return memberOrigins(members);
+  return members.map(({ address, clientPort }) => `http://${address}:${clientPort}`);
 }
 
 /** Returns PNG images from shortly before the master dies until shortly after the new slave has caught up. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
-import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { type SwarmkeeperInstance, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { browserMissing, type Page, TestBrowser } from './browser.ts';
@@ -16,17 +16,17 @@ describe('the settings', { skip: browserMissing }, () => {
   });
   after(() => browser?.[Symbol.asyncDispose]());
 
-  const admission = async (url: string, list: 'allow' | 'deny') =>
-    (await (await fetch(`${url}/api/v1/admission?list=${list}`)).json()) as { mode: string; sha1s: string[] };
+  const admission = (instance: SwarmkeeperInstance, list: 'allow' | 'deny') => new TrackerApi(instance).admission(list);
+  const settingsOf = (instance: SwarmkeeperInstance) => new TrackerApi(instance).link('/settings');
   const members = (page: Page) => page.getByRole('table', { name: /^Instances/ });
   const outcomeOfRemoval = (page: Page) =>
     page
       .getByText(/^Removed .* from the cluster$/)
       .or(page.getByRole('dialog').getByRole('alert'))
       .innerText();
-  const allowAllExceptDenied = async (page: Page, url: string) => {
+  const allowAllExceptDenied = async (page: Page, instance: SwarmkeeperInstance) => {
     await page.getByText('All except the deny-list', { exact: true }).click();
-    await waitFor('the mode', async () => (await admission(url, 'deny')).mode === 'deny');
+    await waitFor('the mode', async () => (await admission(instance, 'deny')).mode === 'deny');
   };
 
   describe('of a cluster', () => {
@@ -41,9 +41,9 @@ describe('the settings', { skip: browserMissing }, () => {
       const [slave] = await cluster.slaves();
       const master = await cluster.master();
       const sha1 = Buffer.from(newInfoHash()).toString('hex');
-      const denied = async () => (await admission(master.url, 'deny')).sha1s;
+      const denied = async () => (await admission(master, 'deny')).sha1s;
       await browser.visit(
-        `${slave.url}/settings`,
+        await settingsOf(slave),
         { servers: cluster.instances.map(({ url }) => url) },
         async (page) => {
           await page.getByRole('radio', { name: 'Deny-list', exact: true }).check({ force: true });
@@ -60,7 +60,7 @@ describe('the settings', { skip: browserMissing }, () => {
           await listed.waitFor();
           assert.deepEqual(await denied(), [sha1]);
 
-          await allowAllExceptDenied(page, master.url);
+          await allowAllExceptDenied(page, master);
           await page.getByRole('button', { name: /^Remove .* from the deny-list$/ }).click();
           await listed.waitFor({ state: 'detached' });
           assert.deepEqual(await denied(), []);
@@ -73,7 +73,7 @@ describe('the settings', { skip: browserMissing }, () => {
       const master = await cluster.master();
       const servers = cluster.instances.map(({ url }) => url);
       await cluster.agree();
-      await browser.visit(`${slave.url}/settings`, { servers }, async (page) => {
+      await browser.visit(await settingsOf(slave), { servers }, async (page) => {
         await page.getByRole('button', { name: 'Change master' }).click();
         await page.getByRole('dialog').getByRole('button', { name: 'Change master' }).click();
         await members(page).getByRole('row', { name: master.listening.name }).getByText('Slave').waitFor();
@@ -90,7 +90,7 @@ describe('the settings', { skip: browserMissing }, () => {
       });
       // The page offers the button immediately, but the master refuses for half a second.
       const options = { servers: cluster.instances.map(({ url }) => url), serversMayGo: true, refusals: true } as const;
-      await browser.visit(`${watched.url}/settings`, options, async (page) => {
+      await browser.visit(await settingsOf(watched), options, async (page) => {
         const row = members(page).getByRole('row', { name: gone.listening.name });
         await row.getByText('stop it first').waitFor();
         await gone.stop('SIGKILL');
@@ -133,39 +133,56 @@ describe('the settings', { skip: browserMissing }, () => {
     });
   });
 
-  test('changes are possible only with the admin token', async () => {
+  test('only an admin token allows changes, and no wrong token replaces a working one', async () => {
     await using folder = await temporaryFolder();
-    const tokenFile = join(folder.path, 'token');
-    const token = 'a-token-of-more-than-sixteen-characters';
-    await writeFile(tokenFile, token, { mode: 0o600 });
-    await using instance = await startSwarmkeeper({ args: ['--admin-token-file', tokenFile] });
-    await browser.visit(`${instance.url}/settings`, { refusals: true }, async (page) => {
-      await page.getByText('Enter the admin token to change settings').waitFor();
-      assert.ok(await page.getByRole('button', { name: 'Add', exact: true }).isDisabled());
-      assert.equal(await page.getByRole('button', { name: 'Change master' }).count(), 0, 'there is no other instance');
-      const status = await page.evaluate(
-        "fetch('/api/v1/admission/mode', {method: 'PUT', headers: {'content-type': 'application/json'}, body: '{\"mode\":\"deny\"}'}).then(({status}) => status)",
-      );
-      assert.equal(status, 401);
-      assert.equal((await admission(instance.url, 'deny')).mode, 'open');
+    const tokens = { admin: 'a-token-of-more-than-sixteen-characters', viewer: 'the-token-of-the-viewers' };
+    for (const [kind, token] of Object.entries(tokens)) await writeFile(join(folder.path, kind), token);
+    const args = Object.keys(tokens).flatMap((kind) => [`--${kind}-token-file`, join(folder.path, kind)]);
+    await using instance = await startSwarmkeeper({ args });
+    const url = `${instance.url}/settings`;
+    await browser.visit(`${url}#token=${tokens.viewer}`, { refusals: true, serversMayGo: true }, async (page) => {
+      const signIn = async (token: string) => {
+        await page.getByLabel('Admin token').fill(token);
+        await page.getByRole('button', { name: 'Sign in' }).click();
+      };
+      await page.getByText('Sign in to change settings').waitFor();
+      assert.equal(await page.getByRole('button', { name: 'Add', exact: true }).count(), 0);
+      for (const [wrong, message] of [
+        ['wrong', 'Wrong token'],
+        [tokens.viewer, 'This token allows only reading'],
+        ['пароль-密码-🔑', 'Wrong token'],
+      ]) {
+        await signIn(wrong);
+        await page.getByRole('alert').getByText(message).waitFor();
+      }
+      await page.goto(`${url}#token=outdated`);
+      await page.getByText('This link does not sign you in').waitFor();
+      await page.reload();
+      await members(page).waitFor();
 
-      await page.getByLabel('Admin token').fill('wrong');
-      await page.getByRole('button', { name: 'Sign in' }).click();
-      await page.getByText('Wrong admin token').waitFor();
-      await page.getByLabel('Admin token').fill(token);
-      await page.getByRole('button', { name: 'Sign in' }).click();
-      await page.getByText('You are signed in with the admin token').waitFor();
-      await allowAllExceptDenied(page, instance.url);
+      await signIn(tokens.admin);
+      await allowAllExceptDenied(page, instance);
+      await page.getByRole('button', { name: 'Sign out' }).click();
+      await page.getByRole('heading', { name: 'This is a BitTorrent tracker' }).waitFor();
+      assert.ok(!(await page.content()).includes(instance.network.cluster));
+      await page.reload();
+      await page.getByRole('heading', { name: 'This is a BitTorrent tracker' }).waitFor();
     });
   });
 
-  test('a token from a link of another site does not keep out the user who needs none', async () => {
+  test('a default viewer who signs out keeps the pages, but not the rights, also in other tabs', async () => {
     await using instance = await startSwarmkeeper();
-    await browser.visit(`${instance.url}/settings#token=nonsense`, { refusals: true }, async (page) => {
-      await page.getByText('You cannot change settings from here').waitFor();
+    await browser.visit(await settingsOf(instance), { refusals: true, serversMayGo: true }, async (page) => {
+      await allowAllExceptDenied(page, instance);
+      assert.equal(page.url(), `${instance.url}/settings`);
+      const other = await page.context().newPage();
+      await other.goto(page.url());
+      await other.getByRole('heading', { name: 'Allowed contents' }).waitFor();
       await page.getByRole('button', { name: 'Sign out' }).click();
-      await page.getByText('You cannot change settings from here').waitFor({ state: 'detached' });
-      await allowAllExceptDenied(page, instance.url);
+      for (const each of [page, other]) {
+        await each.getByText('Sign in to change settings').waitFor();
+        assert.equal(await each.getByRole('heading', { name: 'Allowed contents' }).count(), 0);
+      }
     });
   });
 });

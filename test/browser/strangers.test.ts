@@ -12,27 +12,27 @@ const FROM_ELSEWHERE = { headers: { 'x-forwarded-for': '198.51.100.1' }, refusal
 const TRUST = ['--trusted-proxy', '127.0.0.1'];
 const TOKEN = 'a-token-for-viewers';
 
-test('the pages for people on other machines', { skip: browserMissing }, async (t) => {
+test('the pages for people without a token', { skip: browserMissing }, async (t) => {
   await using browser = await TestBrowser.start();
   await using folder = await temporaryFolder();
   const tokenFile = join(folder.path, 'token');
   await writeFile(tokenFile, TOKEN);
 
   await t.test('show how many peers a content has, but not their addresses', async () => {
-    await using instance = await startSwarmkeeper({ args: TRUST });
+    await using instance = await startSwarmkeeper();
     const infoHash = newInfoHash();
     await announceContents(instance.clientPort, [{ infoHash, name: 'a film', size: 1 }]);
-    await browser.visit(`${instance.url}/contents/${formatInfoHash(infoHash)}`, FROM_ELSEWHERE, async (page) => {
+    await browser.visit(`${instance.url}/contents/${formatInfoHash(infoHash)}`, {}, async (page) => {
       await page.getByText('1 peer (addresses hidden)').waitFor();
       await assertAccessible(page);
     });
   });
 
   await t.test('show the rows of the tables only for a token', async () => {
-    await using instance = await startSwarmkeeper({ args: [...TRUST, '--admin-token-file', tokenFile] });
+    await using instance = await startSwarmkeeper({ args: ['--admin-token-file', tokenFile] });
     await announceContents(instance.clientPort, [{ infoHash: newInfoHash(), name: 'a film', size: 1 }]);
-    await browser.visit(`${instance.url}/tables`, FROM_ELSEWHERE, async (page) => {
-      await page.getByText('Enter a token to see the rows').waitFor();
+    await browser.visit(`${instance.url}/tables`, { refusals: true }, async (page) => {
+      await page.getByText('Sign in to see the rows').waitFor();
       await assertAccessible(page);
       await page.getByLabel('Token').fill(TOKEN);
       await page.getByRole('button', { name: 'Sign in' }).click();
@@ -40,15 +40,15 @@ test('the pages for people on other machines', { skip: browserMissing }, async (
     });
   });
 
-  await t.test('ask for a token if the operator limits them', async () => {
+  await t.test('tell a stranger what this is, and let the holder of a token sign in', async () => {
     await using instance = await startSwarmkeeper({ args: [...TRUST, '--viewer-token-file', tokenFile] });
     await browser.visit(instance.url, { ...FROM_ELSEWHERE, serversMayGo: true, unavailable: true }, async (page) => {
-      await page.getByText('Enter a token to see this cluster').waitFor();
+      await page.getByRole('heading', { name: 'This is a BitTorrent tracker' }).waitFor();
       await assertAccessible(page);
       // A busy instance may fail to say that a token is necessary.
       await page.route('**/api/v1/cluster', (route) => route.fulfill({ status: 503 }), { times: 1 });
       await page.reload();
-      await page.getByText('Enter a token to see this cluster').waitFor();
+      await page.getByRole('heading', { name: 'This is a BitTorrent tracker' }).waitFor();
       await page.getByLabel('Token').fill('wrong');
       await page.getByRole('button', { name: 'Sign in' }).click();
       await page.getByText('Wrong token').waitFor();
@@ -58,7 +58,7 @@ test('the pages for people on other machines', { skip: browserMissing }, async (
 
       await writeFile(tokenFile, 'another-token-for-viewers');
       instance.process.kill('SIGHUP');
-      await page.getByText('Wrong token').waitFor();
+      await page.getByRole('heading', { name: 'This is a BitTorrent tracker' }).waitFor();
     });
   });
 });

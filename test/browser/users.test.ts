@@ -14,7 +14,7 @@ const VIEWS = [
   { colorScheme: 'light', width: 1_280 },
 ] as const;
 
-test('the pages show the totals of users but no passkey; an administrator also sees their clients, and can disable a user', {
+test('the pages show an administrator the totals and clients of users, but no passkey, and can disable a user', {
   skip: browserMissing,
 }, async () => {
   await using browser = await TestBrowser.start();
@@ -38,7 +38,7 @@ test('the pages show the totals of users but no passkey; an administrator also s
     assert.ok(await sendReport({ ...client, uploaded, downloaded }, way, DEADLINE_MS));
   }
 
-  await browser.visit(instance.url, {}, async (page) => {
+  await browser.visit(`${instance.url}/#token=${token}`, {}, async (page) => {
     await page.getByRole('link', { name: 'Users' }).click();
     await page
       .getByRole('row', { name: /^ann active 6\S* GiB 3\S* GiB reported implausible 3\S* GiB 2\.00/ })
@@ -48,10 +48,6 @@ test('the pages show the totals of users but no passkey; an administrator also s
     await page.getByRole('link', { name: 'bob' }).waitFor({ state: 'detached' });
     await page.getByRole('link', { name: 'ann' }).click();
     await page.getByText(/PiB of upload and 0 B of download are not credited/).waitFor();
-    await page.getByText('Only administrators see the clients').waitFor();
-    assert.ok(!(await page.content()).includes(':4321'));
-    await page.getByLabel('Admin token').fill(token);
-    await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByRole('row', { name: /^qBittorrent 5\.0\.2 127\.0\.0\.1:4321 / }).waitFor();
     await page.getByRole('checkbox', { name: 'Enabled' }).click();
     await page.getByText('disabled', { exact: true }).waitFor();

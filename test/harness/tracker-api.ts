@@ -120,6 +120,11 @@ export class TrackerApi {
     return this.#token;
   }
 
+  /** Returns the address of a page that signs the operator in. */
+  async link(path = '/'): Promise<string> {
+    return `http://${authority(this.#host, this.#port)}${path}#token=${await this.token()}`;
+  }
+
   /** Like `fetch`, with the operator's token. */
   async fetch(path: string, init: RequestInit = {}): Promise<Response> {
     const headers = { ...(await this.authorization()), ...init.headers };

@@ -42,7 +42,7 @@ export class DemoTerminal implements AsyncDisposable {
   }
 
   get url(): string {
-    return this.#printed('Watch the cluster');
+    return this.#printed('Watch the cluster').split('#')[0];
   }
 
   async ready(): Promise<void> {

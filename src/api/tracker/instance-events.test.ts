@@ -150,8 +150,7 @@ test('ends the streams when the server closes', async () => {
 
 test('ends the streams of those who may no longer read, and no others', async () => {
   await using server = await serverOf(new MemoryTracker(), { viewerToken: 'the-first', adminToken: 'of-the-admin' });
-  const listen = (token: string) =>
-    Listener.open(`${server.url}?access_token=${token}`);
+  const listen = (token: string) => Listener.open(`${server.url}?access_token=${token}`);
   const [viewer, admin] = [await listen('the-first'), await listen('of-the-admin')];
   server.changeAccess({ viewerToken: 'the-second', adminToken: 'of-the-admin' });
   await waitFor('the end of one stream', () => viewer.ended);

@@ -136,14 +136,20 @@ async function ask(address: TrackerAddress, path: string, options: SendOptions):
   const key = authority(address.host, address.port);
   const asOwner = (own: OwnInstance) => send(address, path, { ...options, adminToken: own.runToken, at: own.at });
   const known = given === undefined ? ownInstances.get(key) : undefined;
-  let answer = await (known ? asOwner(known) : send(address, path, { ...options, adminToken: given }));
+  if (known !== undefined) {
+    const answer = await asOwner(known);
+    if (!isRefusal(answer)) return answer;
+    // The instance has been restarted.
+    ownInstances.delete(key);
+  }
+  let answer = await send(address, path, { ...options, adminToken: given });
   if (codeIn(answer) === 'UNKNOWN_HOST') {
     const headers = { ...options.headers, host: KNOWN_HOST };
     answer = await send(address, path, { ...options, adminToken: given, headers });
   }
   // Visitors behind a proxy on this machine share its address, and their wrong tokens block it.
-  const isRefused = codeIn(answer) === 'TOO_MANY_TRIES' || (codeIn(answer) === 'UNAUTHORIZED' && given === undefined);
-  const own = isRefused ? await ownTokens(address, options.timeoutMs) : undefined;
+  const needsOwn = given === undefined ? isRefusal(answer) : codeIn(answer) === 'TOO_MANY_TRIES';
+  const own = needsOwn ? await ownTokens(address, options.timeoutMs) : undefined;
   if (own === undefined) return answer;
   ownInstances.set(key, own);
   return await asOwner(own);
@@ -164,6 +170,10 @@ interface Answer {
   readonly status: number;
   readonly body: string;
   readonly response: IncomingMessage;
+}
+
+function isRefusal(answer: Answer): boolean {
+  return codeIn(answer) === 'UNAUTHORIZED' || codeIn(answer) === 'TOO_MANY_TRIES';
 }
 
 function codeIn({ status, body }: Answer): string | undefined {

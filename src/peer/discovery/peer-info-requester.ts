@@ -84,6 +84,7 @@ export class PeerInfoRequester {
       signal: scope.signal,
       httpGet: network.machine.httpGet,
       locate: () => this.locate(),
+      ownHosts: () => network.machine.lanAddresses?.() ?? [],
       forget: (instance) => this.#link.forget(instance),
     };
     scope.spawn(() => watchSwarms(this.#link, this.#announced, scope, () => this.observed()));

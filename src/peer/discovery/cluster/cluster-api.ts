@@ -3,11 +3,11 @@ import { z } from 'zod';
 import { MAX_CONTENT_NAME_BYTES } from '../../../bittorrent/content-query.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { authority } from '../../../net/address.ts';
-import { readRunFile } from '../../../net/run-file.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { HttpReply, httpGet } from '../trackers/http-get.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import { refuseRedirect } from './cluster-identity.ts';
+import { findOwnInstance } from './own-instance.ts';
 
 /** Maximum number of contents per page. */
 export const PAGE = 1_000;
@@ -25,6 +25,8 @@ export interface InstanceFinder {
   readonly signal: AbortSignal;
   /** @throws {TrackerError} NO_TRACKER, STOPPED */
   locate(): Promise<PeerEndpoint>;
+  /** Returns the addresses of this machine. */
+  ownHosts(): readonly string[];
   /** Reports that an instance did not reply. */
   forget(instance: PeerEndpoint): void;
 }
@@ -122,14 +124,15 @@ export async function listInstances(finder: InstanceFinder): Promise<PeerEndpoin
 
 /** Asks one instance after another until one replies. */
 async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodType<Answer>): Promise<Answer> {
+  const read = async (endpoint: PeerEndpoint, path: string) => parseJson((await get(finder, endpoint, path)).body);
   for (let failures = 0; ; failures++) {
     const endpoint = await finder.locate();
     const at = authority(endpoint.host, endpoint.port);
     let reply: HttpReply;
     try {
       reply = await get(finder, endpoint, path);
-      const token = reply.status === 401 ? await ownToken(finder, endpoint) : undefined;
-      if (token !== undefined) reply = await get(finder, endpoint, path, token);
+      const own = reply.status === 401 ? await findOwnInstance(endpoint, finder.ownHosts(), read) : undefined;
+      if (own !== undefined) reply = await get(finder, own.endpoint, path, own.token);
     } catch (error) {
       const { code } = error as TrackerError;
       finder.forget(endpoint);
@@ -162,13 +165,6 @@ function get(
 ): Promise<HttpReply> {
   const limits = { maxBytes: MAX_ANSWER_BYTES, timeoutMs: API_TIMEOUT_MS, follow: refuseRedirect };
   return httpGet(`http://${authority(host, port)}${path}`, { ...limits, scope, signal, token });
-}
-
-/** Returns a token if this user runs the instance, on this machine. */
-async function ownToken(finder: InstanceFinder, endpoint: PeerEndpoint): Promise<string | undefined> {
-  const { body } = await get(finder, endpoint, '/api/v1/caller');
-  const file = CALLER_SCHEMA.safeParse(parseJson(body)).data?.runFile;
-  return file === undefined ? undefined : (await readRunFile(file, endpoint))?.runToken;
 }
 
 function parseJson(body: Uint8Array): unknown {
@@ -212,8 +208,6 @@ const FOUND_SCHEMA = PAGE_SCHEMA.extend({
 });
 
 const ERROR_SCHEMA = z.object({ error: z.object({ code: z.string(), message: z.string().max(1_000) }) });
-
-const CALLER_SCHEMA = z.object({ runFile: z.string() });
 
 const CLUSTER_SCHEMA = z.object({
   members: z.array(z.object({ address: z.string(), clientPort: z.int().min(0).max(65_535) })),

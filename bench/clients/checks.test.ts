@@ -16,12 +16,11 @@ test('renewals count whether or not they are logged', () => {
   assert.deepEqual(problemsAfter({ renewals_total: 900, touches_logged_total: 19 }), []);
 });
 
-test('a release without a counter of renewals is judged by its logged touches', () => {
-  assert.deepEqual(problemsAfter({ touches_logged_total: 900 }), []);
-  assert.deepEqual(problemsAfter({ touches_logged_total: 450 }), ['only 450 of 900 re-announces renewed their peer']);
+test('too few renewals are a problem', () => {
+  assert.deepEqual(problemsAfter({ renewals_total: 450 }), ['only 450 of 900 re-announces renewed their peer']);
 });
 
-test('a tracker without either counter proves nothing', () => {
+test('a tracker without that counter proves nothing', () => {
   assert.equal(problemsAfter({}).length, 1);
 });
 

@@ -10,10 +10,8 @@ export function renewalAgeSeconds(intervalSeconds: number): number {
   return intervalSeconds / 4 + 1.1;
 }
 
-/** Release 0.7.0 logs every renewal, and has no other counter for them. */
 export function renewalsOf(metrics: Metrics): number {
-  const all = metrics('renewals_total');
-  return Number.isNaN(all) ? metrics('touches_logged_total') : all;
+  return metrics('renewals_total');
 }
 
 /** Returns what the clients found wrong, at any tracker. @param perSecond the announces that a paced phase had to reach */

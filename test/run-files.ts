@@ -34,10 +34,6 @@ export interface RunOptions {
   readonly root?: string;
   /** Lets unit tests share processes. By default each file has its own. */
   readonly sharesProcesses?: boolean;
-  /** Tests whose names match are left out. */
-  readonly skipped?: readonly RegExp[];
-  /** Is told of each test that fails by itself, and not only through its subtests. */
-  readonly onFailure?: (file: string, name: string) => void;
 }
 
 /**
@@ -47,7 +43,7 @@ export interface RunOptions {
 export async function runFiles(
   files: readonly string[],
   concurrency: number,
-  { env, root = ROOT, sharesProcesses = false, skipped = [], onFailure }: RunOptions = {},
+  { env, root = ROOT, sharesProcesses = false }: RunOptions = {},
 ): Promise<boolean> {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'swarmkeeper-run-'));
   const read = (file: string): string => readFileSync(join(root, file), 'utf8');
@@ -57,7 +53,6 @@ export async function runFiles(
     files: processes.entries,
     cwd: root,
     concurrency,
-    ...(skipped.length > 0 && { testSkipPatterns: skipped }),
     env: { NODE_COMPILE_CACHE, ...process.env, TEST_COSTS_FILE: processes.costsFile, ...env },
     execArgv: [
       `--test-timeout=${TEST_TIMEOUT_MS}`,
@@ -74,12 +69,6 @@ export async function runFiles(
   // In a group, each file is a suite.
   events.on('test:complete', ({ name, nesting, details }) => {
     if (nesting === 0 && name.endsWith('.test.ts')) timesMs.set(name, details.duration_ms);
-  });
-  events.on('test:fail', ({ name, file = '', details: { error } }) => {
-    if (error.failureType === 'subtestsFailed') return;
-    // A file that fails as a whole is named by its path.
-    if (processes.isEntry(name)) onFailure?.(relative(root, name), relative(root, name));
-    else onFailure?.(relative(root, file), name);
   });
   const report = new Report(processes, root);
   await pipeline(report.filter(events), new spec(), process.stdout, { end: false });

@@ -22,8 +22,7 @@ function runTexts(texts: string[], sharesProcesses: boolean, variables = {}) {
   for (const [at, file] of files.entries()) writeFileSync(join(root, file), HEAD + texts[at]);
   const main = `
     import { runFiles } from ${JSON.stringify(import.meta.resolve('../run-files.ts'))};
-    const onFailure = (file, name) => console.error(file + ': ' + name);
-    const options = { ...${JSON.stringify({ root, sharesProcesses })}, onFailure };
+    const options = ${JSON.stringify({ root, sharesProcesses })};
     process.exitCode = (await runFiles(${JSON.stringify(files)}, 2, options)) ? 0 : 1;`;
   writeFileSync(join(root, 'main.mjs'), main);
   const env = { PATH: process.env.PATH, ...variables };
@@ -88,10 +87,6 @@ for (const isShared of [false, true]) {
 
 test('LIST_TESTS=1 names every test', () => {
   assertReport(runTexts([PASSING, FAILING], true, { LIST_TESTS: '1' }), 1, /✔ is fine/, /a figure/, /✖ adds/);
-});
-
-test('the caller learns the file and the name of each failure', () => {
-  assert.equal(runTexts([FAILING, 'throw 1;'], false).stderr, '0.test.ts: adds\n1.test.ts: 1.test.ts\n');
 });
 
 test('the progress takes twenty lines, and names the running files after a minute of silence', (t) => {

@@ -255,24 +255,7 @@ test('step-down sends the request to the given instance and shows the new master
     env: { ...process.env, SWARMKEEPER_ADMIN_TOKEN: 'not-the-one-of-the-tracker' },
   });
   assert.equal(refused.code, 1);
-  assert.match(refused.stderr, /the admin token is wrong/);
-});
-
-test('only the user who runs an instance can make it step down without the admin token', async () => {
-  await using folder = await temporaryFolder();
-  const file = join(folder.path, 'token');
-  await writeFile(file, 'a-token-of-more-than-sixteen-characters');
-  await using instance = await startSwarmkeeper({ args: ['--admin-token-file', file] });
-  const url = `${instance.url}/api/v1/cluster/step-down`;
-  await waitFor('it to be the master', async () => (await new TrackerApi(instance).cluster()).master);
-  assert.equal((await fetch(url, { method: 'POST' })).status, 401, 'a local address must not be enough');
-  const alone = await runSwarmkeeper(['step-down', '--tracker', `127.0.0.1:${instance.clientPort}`]);
-  // The request is allowed, but there is no other member to hand over to.
-  assert.match(alone.stderr, /no other voter|nobody|no other/);
-  const elsewhere = await runSwarmkeeper(['step-down', '--tracker', `127.0.0.1:${instance.clientPort}`], {
-    env: { ...process.env, TMPDIR: folder.path },
-  });
-  assert.match(elsewhere.stderr, /changes require the admin token/);
+  assert.match(refused.stderr, /the token is wrong/);
 });
 
 // ---- Keys ----

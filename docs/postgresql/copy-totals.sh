@@ -1,17 +1,15 @@
 #!/usr/bin/env bash
 # Copies the totals of a private tracker into PostgreSQL, up to the end of the feed. Run it from a timer, such as once a minute.
 #
-#   SWARMKEEPER_VIEWER_TOKEN=... PGDATABASE=site copy-totals.sh http://tracker1:6969 http://tracker2:6969
+#   SWARMKEEPER_ADMIN_TOKEN=... PGDATABASE=site copy-totals.sh http://tracker1:6969 http://tracker2:6969
 #
-# With --peers it also keeps a table of the present peers. They have addresses, so this needs the admin token.
-#
-#   SWARMKEEPER_ADMIN_TOKEN=... PGDATABASE=site copy-totals.sh --peers http://tracker1:6969 http://tracker2:6969
+# With --peers it also keeps a table of the present peers.
 #
 # Each page is stored in one transaction with its cursor, so the script may be killed at any moment. Run one copy at a time.
 set -euo pipefail
-with_peers=false token=${SWARMKEEPER_VIEWER_TOKEN:-}
+with_peers=false token=${SWARMKEEPER_ADMIN_TOKEN:-}
 if [[ ${1:-} == --peers ]]; then
-  with_peers=true token=${SWARMKEEPER_ADMIN_TOKEN:-}
+  with_peers=true
   shift
 fi
 (($# > 0)) && [[ " $*" != *' -'* ]] || { echo "usage: $0 [--peers] URL..." >&2; exit 2; }

@@ -4,12 +4,13 @@ import { DatabaseSync } from 'node:sqlite';
 import { describe, test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster } from '../harness/start-cluster.ts';
+import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
 import { OpenClient } from './open-client.ts';
 import { sharedCluster } from './shared-cluster.ts';
 
 async function ask(instance, path) {
-  const reply = await fetch(`${instance.url}/api/v1/${path}`);
+  const reply = await new TrackerApi(instance).fetch(`/api/v1/${path}`);
   assert.equal(reply.status, 200);
   return await reply.json();
 }
@@ -71,7 +72,7 @@ describe('looking into a cluster', () => {
         rows,
         stored.map((row) => Object.values(row).map(String)),
       );
-      assert.equal((await fetch(`${slave.url}/api/v1/tables/${table}?after=1:2:3`)).status, 400);
+      assert.equal((await new TrackerApi(slave).fetch(`/api/v1/tables/${table}?after=1:2:3`)).status, 400);
     }
   });
 

@@ -39,7 +39,7 @@ test('an instance answers, stops and starts while another program locks its tabl
 
 test('a program that closes the tables after a backup does not delete their WAL', async () => {
   await using tracker = await startSwarmkeeper();
-  const backup = await fetch(`${tracker.url}/api/v1/backup`);
+  const backup = await new TrackerApi(tracker).fetch('/api/v1/backup');
   assert.equal(backup.status, 200);
   await backup.arrayBuffer();
   const path = join(tracker.dataDir, 'tracker.db');

@@ -57,7 +57,7 @@ test('a disk that hangs', async (t) => {
       {
         await using _frozen = await stand.disks.get(victim.name)!.freeze();
         await stage.load.acknowledges(10);
-        const reply = await fetch(`${url}/api/v1/cluster/step-down`, { method: 'POST' });
+        const reply = await victim.api.fetch(`/api/v1/cluster/step-down`, { method: 'POST' });
         assert.equal(reply.status, 200, await reply.text());
         assert.notEqual(await stage.master(), victim);
         process.kill('SIGTERM');

@@ -5,7 +5,7 @@ import type { IncomingMessage } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { readToken } from '../../src/api/access/local-token.ts';
+import { notedInstances } from '../../src/api/access/local-token.ts';
 import { encodeConnectRequest, parseReply } from '../../src/bittorrent/bep15.ts';
 import { TRACKER_SERVICE } from '../../src/bittorrent/tracker-service.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
@@ -112,7 +112,8 @@ describe('0.0.0.0 and :: include addresses that appear later', { skip: missingFo
       await says(instance, `new address ${address}`, () => add(name));
       await assertServes(instance, address);
       await assertHearsAll(instance, address);
-      await waitFor('the token for commands', () => readToken(address, instance.clientPort));
+      const isNoted = () => notedInstances(formatGroup(instance.network.group)).some(({ host }) => host === address);
+      await waitFor('the note for commands', isNoted);
 
       await says(instance, `new address ${second}`, () => add(name, second));
       // The address cannot be bound until IPv6 has checked that no other machine has it.
@@ -138,7 +139,7 @@ describe('0.0.0.0 and :: include addresses that appear later', { skip: missingFo
       const { code, stderr } = await instance.stop();
       assert.equal(code, 0, stderr);
       assert.doesNotMatch(stderr, /cannot listen/);
-      assert.equal(readToken(address, instance.clientPort), undefined);
+      assert.equal(isNoted(), false);
     });
   }
 

@@ -9,6 +9,7 @@ import { announceQuery, failureReason, httpAnnounce, httpGet } from '../harness/
 import { exchange } from '../harness/raw-connection.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
 
 async function serves(port: number, infoHash: Uint8Array): Promise<boolean> {
@@ -37,21 +38,20 @@ for (const { name, env } of WAYS) {
     await using instance = await startSwarmkeeper({ args, env: { ...process.env, ...env } });
     const said = (text: RegExp) => instance.process.until(`${text}`, () => text.test(instance.process.stderr));
     await said(/line 1: livesync.cluster.node_ip is not used/);
-    const metrics = await (await fetch(`${instance.url}/metrics`)).text();
+    const metrics = await (await new TrackerApi(instance).fetch('/metrics')).text();
     assert.equal(metrics.match(/thread="serve-\d+"/g)?.length, name === WAYS[0].name ? 3 : 1);
 
     await using udp = await UdpClient.open('127.0.0.2', udpPort);
     await udp.announce({ infoHash: first, port: 1 });
     assert.equal((await httpAnnounce(tcpPort, announceQuery(first, 2))).peers.length, 1);
     await assert.rejects(exchange(udpPort, httpGet('/'), { host: '127.0.0.2' }), { code: 'ECONNREFUSED' });
-    assert.equal((await exchange(tcpPort, httpGet('/secret'))).status, 200);
+    assert.equal((await new TrackerApi({ clientPort: tcpPort }).request('GET', '/secret')).status, 200);
     assert.equal((await exchange(tcpPort, httpGet('/stats'))).status, 404);
     assert.equal(await serves(tcpPort, second), false);
-    // A proxy asks for strangers, and the configuration has no access.stats.
+    // The configuration has no access.stats.
     const asStranger = async (path: string) =>
-      (await exchange(tcpPort, `GET ${path} HTTP/1.1\r\nHost: localhost\r\nVia: 1.1 a\r\nConnection: close\r\n\r\n`))
-        .status;
-    await said(/only you on this machine can read the statistics/);
+      (await exchange(tcpPort, `GET ${path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`)).status;
+    await said(/the statistics, metrics and pages need a token/);
     for (const path of ['/secret', '/metrics', '/api/v1/contents']) assert.equal(await asStranger(path), 401, path);
 
     await writeFile(`${list}.new`, `${second.toHex()}\nrubbish\n`);

@@ -84,6 +84,9 @@ test('the package runs the tracker as a service', { skip }, async () => {
   const status = JSON.parse(booted.run('swarmkeeper', 'status', '--tracker', '127.0.0.1:6969', '--json'));
   const managers = ClusterSchema.parse(status).members.map(({ launch }) => launch?.manager);
   assert.deepEqual(managers, [{ kind: 'systemd', name: 'swarmkeeper' }]);
+  // The service has a private /tmp. Root needs no option anyway, and another user is no administrator.
+  booted.run('swarmkeeper', 'admission', 'mode', 'open');
+  assert.throws(() => asAnn('swarmkeeper', 'admission', 'mode', 'allow'), /--admin-token-file/);
   booted.run('systemctl', 'stop', SERVICE);
   assert.deepEqual([show(SERVICE, 'ActiveState'), show(SERVICE, 'Result')], ['inactive', 'success']);
 

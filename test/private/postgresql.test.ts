@@ -59,7 +59,7 @@ test('the example copies both feeds into PostgreSQL, and continues where it stop
   });
   t.after(() => app.close());
   const url = await app.listen({ host: '127.0.0.1', port: 0 });
-  const copy = (...urls: string[]) => run([SCRIPT, ...urls], { SWARMKEEPER_VIEWER_TOKEN: TOKEN });
+  const copy = (...urls: string[]) => run([SCRIPT, ...urls], { SWARMKEEPER_ADMIN_TOKEN: ADMIN_TOKEN });
   await tracker.users.change({ users: [{ id: 'ann', uploadFactor: 2 }, { id: 'bob' }] });
   const contents = Array.from({ length: 1_500 }, (_, at) => String(at).padStart(20, '0'));
   for (const uploaded of [0, 2 ** 40])
@@ -82,7 +82,7 @@ test('the example copies both feeds into PostgreSQL, and continues where it stop
   const copyPeers = (token = ADMIN_TOKEN) => run([SCRIPT, '--peers', url], { SWARMKEEPER_ADMIN_TOKEN: token });
   const peersOfUsers = 'SELECT user_id, count(*) FROM peers GROUP BY 1 ORDER BY 1';
 
-  await t.test('the peers join the tables that a viewer has made, and need the admin token', async () => {
+  await t.test('the peers join the tables later, and a viewer token is not enough', async () => {
     assert.equal(await select("SELECT to_regclass('peers')"), '');
     await assert.rejects(copyPeers(TOKEN), /admin token/);
     await copyPeers();

@@ -150,8 +150,7 @@ test('each command does its job', async (t) => {
     },
     async admission() {
       await ask('admission', 'mode', 'deny');
-      const reply = await fetch(`${(await cluster.master()).url}/api/v1/admission?list=deny`);
-      assert.equal((await reply.json()).mode, 'deny');
+      assert.equal((await new TrackerApi(await cluster.master()).admission('deny')).mode, 'deny');
     },
     async site() {
       assert.match(

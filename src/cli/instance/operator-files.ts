@@ -63,7 +63,7 @@ export class OperatorFiles {
 
 /** An opentracker that was built without limits on its statistics has monitoring that needs no `access.stats`. */
 const NO_VIEWERS =
-  'only you on this machine can read the statistics, metrics and pages; to let your monitoring in, add access.stats or --viewer';
+  'the statistics, metrics and pages need a token; to let your monitoring in, add access.stats or --viewer';
 
 function hasViewers({ viewer, viewerTokenFile }: SingleInstanceOptions): boolean {
   return viewer !== undefined || viewerTokenFile !== undefined;

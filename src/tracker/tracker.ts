@@ -84,8 +84,9 @@ export interface Tracker {
   /**
    * Makes a backup of the data. It includes every change acknowledged before the call if there is a master. Rejects with the codes
    * BACKUP_RUNNING, DISK_FULL and IN_USE.
+   * @param isClosed whether the restored cluster must shut out the default viewers
    */
-  backup(): Promise<Backup>;
+  backup(isClosed: boolean): Promise<Backup>;
   /**
    * Makes the master hand over to another voter. Can be called on any instance, and resolves after the handover. Rejects with
    * the code NOT_MASTER if there is no master, or HANDOVER_FAILED if no voter can take over.

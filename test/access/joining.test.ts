@@ -113,6 +113,24 @@ test('a forgotten --viewer leaves the tracker closed and is logged, until --view
   assert.deepEqual(await run([]), { rights: ['viewer', 'viewer'], isWarned: false });
 });
 
+test('the backup of a closed cluster restores a closed one', async () => {
+  await using folder = await temporaryFolder();
+  for (const [name, args, rights] of [
+    ['open', [], 'viewer'],
+    ['closed', ['--viewer', NAMED], 'stranger'],
+  ] as const) {
+    const network = testNetwork();
+    const file = join(folder.path, `${name}.backup`);
+    const dataDir = join(folder.path, name);
+    await using original = await startSwarmkeeper({ network, args });
+    assert.equal((await runSwarmkeeper(['backup', file, '--tracker', `127.0.0.1:${original.clientPort}`])).code, 0);
+    await original.stop();
+    assert.equal((await runSwarmkeeper(['restore', file, '--data', dataDir])).code, 0);
+    await using restored = await startSwarmkeeper({ network, dataDir });
+    assert.equal(await rightsAt(restored), rights, name);
+  }
+});
+
 test('`status` names the instances whose rules differ', async () => {
   const network = testNetwork();
   await using first = await startSwarmkeeper({ network, args: ['--name', 'first', '--viewer', NAMED] });

@@ -104,6 +104,9 @@ test('an upgraded slave gives a master of the last release only changes that all
   await site.change(old, 'site', { uploadFactor: 1 });
   await using upgraded = await startSwarmkeeper({ network, args: ['--expect', '3'] });
   await site.change(old, 'site/contents', { contents: [{ sha1: free, downloadFactor: 0 }] });
+  await new TrackerApi(upgraded).ready();
+  await assert.rejects(site.changeOnce(upgraded, 'site/contents', { remove: [removed] }), { code: 'OLD_MEMBERS' });
+  await new TrackerApi(upgraded).setAdmissionMode('allow');
   await site.change(upgraded, 'site/contents', { contents: [{ sha1: free, uploadFactor: 2 }], remove: [removed] });
 
   for (const instance of [old, upgraded]) {

@@ -103,9 +103,9 @@ export async function buildApp(
   await app.register(contentsRoutes(tracker, guard));
   await app.register(inspectionRoutes(tracker));
   await app.register(admissionRoutes(tracker));
-  await app.register(privateRoutes(tracker.users));
+  await app.register(privateRoutes(tracker));
   await app.register(presenceRoutes(tracker.users));
-  await app.register(backupRoute(tracker));
+  await app.register(backupRoute(tracker, rules));
   await app.register(settingsRoutes(tracker, { guard, rules, peerPages }));
   app.get(OPENAPI_PATH, { schema: { hide: true } }, openApi);
   await app.ready();

@@ -2,9 +2,10 @@ import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { ErrorSchema } from '../schemas.ts';
+import type { ClusterRules } from './access/cluster-rules.ts';
 
 /** `GET /api/v1/backup`. */
-export function backupRoute(tracker: Tracker): FastifyPluginAsyncZod {
+export function backupRoute(tracker: Tracker, rules: ClusterRules): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({
       method: 'GET',
@@ -23,7 +24,7 @@ export function backupRoute(tracker: Tracker): FastifyPluginAsyncZod {
       // HEAD would make a backup too.
       exposeHeadRoute: false,
       handler: async (_request, reply) => {
-        const { header, content } = await tracker.backup();
+        const { header, content } = await tracker.backup(rules.inForce.isClosed ?? true);
         const day = header.createdAt.slice(0, 10);
         return reply
           .type('application/octet-stream')

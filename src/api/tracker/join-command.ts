@@ -26,6 +26,8 @@ interface KnownCluster {
 
 /** Longest part of a name before its number, characters. */
 const LONGEST_STEM = 56;
+/** Two instances that are added together must not found a cluster either. */
+const FEWEST_FOUNDERS = 3;
 const FIRST_USER_PORT = 1_024;
 const HIGHEST_PORT = 65_535;
 
@@ -59,7 +61,7 @@ export function joinCommand(
   const name = freeName(cluster, members);
   // An earlier cluster of this name may have left its folders behind.
   const folder = clusterId === undefined ? `./${name}` : `./${name}-${clusterId.split('-')[1]}`;
-  // Strangers may read this command, so it does not contain the path of the program.
+  // Viewers may read this command, so it does not contain the path of the program.
   const program = launch?.program === 'swarmkeeper' ? launch.program : 'bin/swarmkeeper';
   const words = [program, 'tracker', '--cluster', cluster, '--name', name];
   if (hosts.every(isLoopback)) words.push('--port', String(freePort(members)), '--data', folder);
@@ -70,7 +72,8 @@ export function joinCommand(
   words.push(...networkWords(network));
   // With --member alone, an instance never founds a second cluster. Behind a broker, only --expect holds it back.
   if (member !== undefined) words.push('--member', authority(member.host, member.port));
-  if (expect > 1 && (member === undefined || clusterId === undefined)) words.push('--expect', String(expect));
+  if (clusterId === undefined && expect > 1) words.push('--expect', String(expect));
+  else if (member === undefined) words.push('--expect', String(Math.max(expect, FEWEST_FOUNDERS)));
   const withOwnPlace = [...words, '--member-group', '--interval'];
   const others = settings.sharedFlags.filter(([flag]) => !withOwnPlace.includes(flag));
   words.push(...others.flatMap((flag) => sharedWords(flag, launch?.isWindows ?? false)));

@@ -1,7 +1,7 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import { hashPasskey } from '../../tracker/answering/users/passkeys.ts';
-import type { PrivateApi } from '../../tracker/db-manager/users/private-api.ts';
+import type { Tracker } from '../../tracker/tracker.ts';
 import { ApiError } from '../api-errors.ts';
 import {
   ContentsChangeSchema,
@@ -32,7 +32,8 @@ export const CHANGE_REPLIES = {
 const bodyLimit = 512 << 10;
 
 /** The routes of a private tracker. */
-export function privateRoutes(users: PrivateApi): FastifyPluginAsyncZod {
+export function privateRoutes(tracker: Tracker): FastifyPluginAsyncZod {
+  const { users } = tracker;
   return async (app) => {
     app.route({
       method: 'GET',
@@ -95,6 +96,7 @@ export function privateRoutes(users: PrivateApi): FastifyPluginAsyncZod {
         response: CHANGE_REPLIES,
       },
       handler: async ({ body: { contents, remove, reason } }, reply) => {
+        if (remove?.length) await requireEffectiveRemoval(tracker);
         await users.change({ contents, removeContents: remove, removalReason: reason });
         return reply.status(204).send();
       },
@@ -182,4 +184,15 @@ export function privateRoutes(users: PrivateApi): FastifyPluginAsyncZod {
       },
     });
   };
+}
+
+/** The last release, which shares no rules, refuses a removed content only in the mode `allow`. @throws {ApiError} OLD_MEMBERS */
+async function requireEffectiveRemoval(tracker: Tracker): Promise<void> {
+  if (!tracker.status().members.some(({ alive, rules }) => alive && rules === undefined)) return;
+  if ((await tracker.admission({ list: 'allow', limit: 1 })).mode === 'allow') return;
+  throw new ApiError(
+    409,
+    'OLD_MEMBERS',
+    'an instance with an older release would still serve a removed content; upgrade all instances first, or use the deny-list',
+  );
 }

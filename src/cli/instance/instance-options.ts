@@ -68,7 +68,7 @@ export function passedOnArguments(command: CommandUnknownOpts): string[] {
   });
 }
 
-/** Returns the given options that all instances of the cluster need, each with its value. Strangers may see them. */
+/** Returns the given options that all instances of the cluster need, each with its value. Viewers may see them. */
 export function sharedFlagsOf(command: CommandUnknownOpts): string[][] {
   return command.options.flatMap((option) => {
     const flag = flagOf(option, TRACKER_FLAGS);

@@ -273,7 +273,7 @@ export class TrackerInstance implements Tracker {
     return this.#parts.serve.ask({ type: 'change-admission', change });
   }
 
-  async backup(): Promise<Backup> {
+  async backup(isClosed: boolean): Promise<Backup> {
     const { client, database, serve, configuration } = this.#parts;
     // Loaded here, because a starting instance has more urgent work.
     const { Backups } = await import('../db-manager/backup/backups.ts');
@@ -285,7 +285,7 @@ export class TrackerInstance implements Tracker {
       readBarrier: () => serve.readBarrier(),
       commitIndex: () => client.status.commitIndex,
     });
-    return this.#backups.make();
+    return this.#backups.make(isClosed);
   }
 
   stepDown(): Promise<void> {

@@ -1,8 +1,11 @@
+import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readProfiles } from '../../../cluster/engine/profile-file.ts';
 import { withoutZone } from '../../../net/address.ts';
 import { LOCAL_VIEWERS } from '../../../tracker/base/configuration.ts';
+import { CLOSED_MARK } from '../../../tracker/db-manager/backup/closed-mark.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
 import { digestOf } from '../../access/tokens.ts';
 import {
@@ -19,13 +22,17 @@ import {
  * @param folder its data folder, which remembers whether the cluster was closed
  */
 export function startingRules(settings: AccessSettings, operatorToken: string, folder: string): string {
-  const last = readProfiles(folder)?.at(0);
-  const before = parseRules(last?.rules);
-  // A member that is upgraded has no rules yet. Only its own options have closed it.
-  const isClosed = last !== undefined && before === undefined ? false : before?.isClosed;
-  const isPrivate = before?.isPrivate ?? false;
+  const { isClosed, isPrivate = false } = rememberedRules(folder);
   const operator = digestOf(operatorToken);
   return JSON.stringify({ operator, ...declaredRules(settings), isClosed, isPrivate } satisfies MemberRules);
+}
+
+function rememberedRules(folder: string): Partial<MemberRules> {
+  const last = readProfiles(folder)?.at(0);
+  if (last === undefined) return existsSync(join(folder, CLOSED_MARK)) ? { isClosed: true } : {};
+  // A member that is upgraded has no rules yet. Only its own options have closed it.
+  if (last.rules === undefined) return { isClosed: false };
+  return parseRules(last.rules) ?? {};
 }
 
 /** Keeps the rules of an instance and of the other members in step, from its start to its end. */

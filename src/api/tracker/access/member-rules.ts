@@ -2,6 +2,7 @@
 // follows the others.
 
 import type { ClusterStatus } from '../../../cluster/replicated-log.ts';
+import { isNetwork } from '../../../net/proxies/network-list.ts';
 import { LOCAL_VIEWERS } from '../../../tracker/base/configuration.ts';
 import { digestOf } from '../../access/tokens.ts';
 import type { AccessConflict } from '../../cluster-schemas.ts';
@@ -62,9 +63,17 @@ export function declaredRules(settings: AccessSettings): Pick<MemberRules, 'admi
   return { admin, reading: { viewers: [...new Set(viewers)].sort(), token } };
 }
 
-/** The text comes from a member, which is trusted. */
+/** Returns undefined if there are no rules that this release understands. It runs before the library of the schemas is loaded. */
 export function parseRules(text: string | undefined): MemberRules | undefined {
-  return text === undefined ? undefined : JSON.parse(text);
+  if (text === undefined) return undefined;
+  try {
+    const rules: MemberRules = JSON.parse(text);
+    const viewers = rules.reading === undefined ? [] : rules.reading.viewers;
+    const areViewers = viewers.every((each) => typeof each === 'string' && (each === LOCAL_VIEWERS || isNetwork(each)));
+    return typeof rules.operator === 'string' && areViewers ? rules : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Combines the rules of this instance with those of the other members, living or dead. */

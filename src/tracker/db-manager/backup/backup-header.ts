@@ -25,6 +25,8 @@ const HeaderSchema = z.object({
   appliedIndex: z.int().nonnegative(),
   /** False if there was no master, so that changes may be missing that other instances have. */
   complete: z.boolean(),
+  /** True if the cluster shut out the default viewers. The restored one then does so too. */
+  closed: z.boolean().optional(),
 });
 export type BackupHeader = z.infer<typeof HeaderSchema>;
 

@@ -46,10 +46,11 @@ export class Backups {
   }
 
   /**
+   * @param closed see `BackupHeader`
    * @throws {BackupRunningError}
    * @throws {StorageError} DISK_FULL if there is no room for the copy; the instance continues
    */
-  async make(): Promise<Backup> {
+  async make(closed: boolean): Promise<Backup> {
     if (this.#isRunning) throw new BackupRunningError();
     this.#isRunning = true;
     const { dataDir, cluster } = this.#options;
@@ -75,6 +76,7 @@ export class Backups {
         program: programVersion(),
         appliedIndex,
         complete,
+        closed,
       };
       return { header, content: packed(source, formatBackupHeader(header)) };
     } catch (error) {

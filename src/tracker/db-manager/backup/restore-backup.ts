@@ -1,11 +1,11 @@
-import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { foundAlone } from '../../../cluster/raft/found-alone.ts';
 import { LOG_FILE } from '../../../cluster/storage/log-store.ts';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { unpackFile } from '../../../runtime/files/packed-file.ts';
-import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { renamePatiently } from '../../../runtime/files/rename-patiently.ts';
 import { openSqliteFile } from '../../../runtime/files/sqlite-file.ts';
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
@@ -15,6 +15,7 @@ import { readMeta } from '../tables/table-loader.ts';
 import { readTakeovers, writeTakeovers } from '../tables/takeovers.ts';
 import { noteRestore } from '../users/private-tables.ts';
 import { BackupError, type BackupHeader } from './backup-header.ts';
+import { CLOSED_MARK } from './closed-mark.ts';
 import { readBackupHeader, verifyBackup } from './read-backup.ts';
 
 export interface RestoreOptions {
@@ -41,6 +42,7 @@ export async function restoreBackup(path: string, { folder, cluster }: RestoreOp
     await unpackFile(path, (await stat(path)).size, copy, headBytes);
     restoreTables(join(building, TABLES_FILE), copy, header);
     foundAlone(building, cluster ?? header.cluster, header.appliedIndex, header.clusterId);
+    if (header.closed) writeFileSync(join(folder, CLOSED_MARK), '', { mode: PRIVATE_FILE });
     // In this order, an interruption leaves a folder that an instance refuses. It never starts with only a part of the data.
     for (const name of FILES) await renamePatiently(join(building, name), join(folder, name));
     rmSync(building, { recursive: true });
@@ -88,7 +90,7 @@ function claim(folder: string): boolean {
 /** Removes what a failed restore created. The folder was empty, so these names are ours. */
 function undo(folder: string, isNew: boolean): void {
   try {
-    for (const name of [...FILES, BUILDING]) rmSync(join(folder, name), { recursive: true, force: true });
+    for (const name of [...FILES, CLOSED_MARK, BUILDING]) rmSync(join(folder, name), { recursive: true, force: true });
     if (isNew) rmdirSync(folder);
   } catch {
     // The first error is the one to report. The next attempt names whatever is left.

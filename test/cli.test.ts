@@ -13,7 +13,7 @@ import { Logger, SILENT } from '../src/runtime/logger.ts';
 import { waitFor } from '../src/runtime/testing/wait-for.ts';
 import { freePorts } from './harness/free-ports.ts';
 import { withoutStalls } from './harness/log-lines.ts';
-import { MEMBER_ID, MemoryTracker, otherMember } from './harness/memory-tracker.ts';
+import { MEMBER_ID, MemoryTracker, OPERATOR_TOKEN, otherMember } from './harness/memory-tracker.ts';
 import { RunningProcess } from './harness/running-process.ts';
 import {
   runSwarmkeeper,
@@ -247,7 +247,9 @@ test('status --why explains the last change of the master', async (t) => {
 test('step-down sends the request to the given instance and shows the new master', async (t) => {
   const tracker = new MemoryTracker();
   const at = await serveMemory(t, tracker);
-  const done = await runSwarmkeeper(['step-down', '--tracker', at]);
+  const done = await runSwarmkeeper(['step-down', '--tracker', at], {
+    env: { ...process.env, SWARMKEEPER_ADMIN_TOKEN: OPERATOR_TOKEN },
+  });
   assert.equal(done.code, 0, done.stderr);
   assert.equal(tracker.stepDowns, 1);
   assert.match(done.stdout, /^cluster test {2}master one /);

@@ -37,6 +37,9 @@ export const CallerSchema = z
     runFile: z.string().nullable().meta({
       description: "Where the commands of the instance's own user find a token; null for clients on other machines",
     }),
+    proof: z.string().nullable().meta({
+      description: 'Shows that the running instance wrote that file: the HMAC-SHA256 of `challenge` with its token',
+    }),
   })
   .meta({ id: 'Caller' });
 export type CallerReply = z.infer<typeof CallerSchema>;

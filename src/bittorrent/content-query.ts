@@ -56,6 +56,11 @@ export function formatContentQuery(content: ContentQuery): string {
   return fields.length === 0 ? '' : `?${fields.join('&')}`;
 }
 
+/** Returns whether the query of an HTTP announce gives the content a name. */
+export function hasContentName(query: string): boolean {
+  return query.startsWith(NAME_KEY) || query.includes(LATER_NAME_KEY);
+}
+
 /** Returns the query of an HTTP announce without the content's name. */
 export function withoutContentName(query: string): string {
   const fields = query.split('&');
@@ -87,6 +92,7 @@ export function decodeContentSize(text: string, start: number, end: number): num
 }
 
 const NAME_KEY = 'name=';
+const LATER_NAME_KEY = `&${NAME_KEY}`;
 const SIZE_KEY = 'size=';
 const PUBLISHED_KEY = 'published=';
 const WARNINGS = 'warnings=1';

@@ -1,11 +1,13 @@
 // A running instance leaves its tokens in its data folder, where only its user and root can read them. It tells programs on its machine the
 // path of that file, so they need no option, whatever their home folder or temporary folder is.
 
+import { createHmac, randomUUID } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { replaceFile } from '../runtime/files/replace-file.ts';
-import { familyOf, isLoopback, isWildcard, withoutZone } from './address.ts';
+import { isLoopback, withoutZone } from './address.ts';
 import { isOwnAddress } from './address-kind.ts';
+import { expandWildcards } from './wildcard-hosts.ts';
 
 const RUN_FILE = 'run.json';
 const MAX_BYTES = 64 << 10;
@@ -16,7 +18,7 @@ export interface Endpoint {
 }
 
 export interface RunTokens {
-  /** Only this run accepts it. So it is worthless if another program has taken the port since. */
+  /** Only this run accepts it. */
   readonly runToken: string;
   /** Every instance of the cluster accepts it. Show it to the user, and send it nowhere. */
   readonly operatorToken: string;
@@ -31,25 +33,34 @@ export function writeRunFile(path: string, tokens: RunTokens, endpoints: readonl
   return replaceFile(path, JSON.stringify({ version: 1, ...tokens, endpoints }), { isSynced: false });
 }
 
-/**
- * Returns the tokens of the instance that listens at this address of this machine; undefined if this user may not have them.
- * @param path as the server has named it. Any program could name any file, so the file itself must confirm the address
- */
-export async function readRunFile(path: string, { host, port }: Endpoint): Promise<RunTokens | undefined> {
-  if (basename(path) !== RUN_FILE || !(isLoopback(host) || isOwnAddress(host))) return undefined;
-  try {
-    const stats = await stat(path);
-    if (!stats.isFile() || stats.size > MAX_BYTES) return undefined;
-    const { runToken, operatorToken, endpoints } = JSON.parse(await readFile(path, 'utf8'));
-    const listensThere = endpoints.some((each: Endpoint) => each.port === port && covers(each.host, host));
-    return listensThere ? { runToken: String(runToken), operatorToken: String(operatorToken) } : undefined;
-  } catch {
-    // The file belongs to another user, or is not an instance's.
-    return undefined;
-  }
+/** Returns how an instance shows that its run wrote the file. The file outlasts the run, and then any program may take the port. */
+export function proofOf(runToken: string, challenge: string): string {
+  return createHmac('sha256', runToken).update(challenge).digest('base64url');
 }
 
-function covers(listening: string, host: string): boolean {
-  if (isWildcard(listening)) return familyOf(listening) === familyOf(host);
-  return withoutZone(listening) === withoutZone(host);
+/**
+ * Returns the tokens of the instance that listens at this address of this machine; undefined if this user may not have them.
+ * @param ask returns the JSON with which the server at that address answers a path
+ */
+export async function findRunTokens(
+  { host, port }: Endpoint,
+  ask: (path: string) => Promise<unknown>,
+): Promise<RunTokens | undefined> {
+  if (!isLoopback(host) && !isOwnAddress(host)) return undefined;
+  const challenge = randomUUID();
+  const { runFile, proof } = Object(await ask(`/api/v1/caller?challenge=${challenge}`));
+  try {
+    // Any program could name any file, or pass the challenge on to an instance. So the file must confirm the run and the address.
+    if (basename(runFile) !== RUN_FILE) return undefined;
+    const stats = await stat(runFile);
+    if (!stats.isFile() || stats.size > MAX_BYTES) return undefined;
+    const { runToken, operatorToken, endpoints } = JSON.parse(await readFile(runFile, 'utf8'));
+    const hosts = endpoints.filter((each: Endpoint) => each.port === port).map((each: Endpoint) => each.host);
+    const listensThere = expandWildcards(hosts).map(withoutZone).includes(withoutZone(host));
+    const isConfirmed = listensThere && proof === proofOf(runToken, challenge);
+    return isConfirmed ? { runToken, operatorToken: String(operatorToken) } : undefined;
+  } catch {
+    // There is no such file, it belongs to another user, or it is not an instance's.
+    return undefined;
+  }
 }

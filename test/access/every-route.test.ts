@@ -201,12 +201,14 @@ for (const kind of ['open', 'limited', 'private'] as const) {
         [direct(VISITOR), false],
         [through(PORTS.nginx, VISITOR), false],
         [through(PORTS.haproxyByTcp, VISITOR), false],
+        [through(PORTS.tunnel, VISITOR), false],
+        [{ ...LOOPBACK, headers: { 'cf-connecting-ip': VISITOR } }, false],
         [untrustedProxy, false],
         [{ ...untrustedProxy, isHttps: true }, false],
         [{ ...untrustedProxy, headers: { ...untrustedProxy.headers, 'content-length': '0' } }, false],
       ];
       for (const [i, [way, mayName]] of namers.entries()) {
-        const sha1 = String(i).repeat(39).concat('f');
+        const sha1 = i.toString(16).repeat(39).concat('f');
         assert.match((await ask(way, announceOf(sha1, '&name=release.iso&size=5'))).body, /8:interval/);
         const { name, seeders } = JSON.parse((await asOperator({ path: `/api/v1/contents/${sha1}` })).body);
         assert.deepEqual({ name, seeders }, { name: mayName ? 'release.iso' : null, seeders: 1 }, JSON.stringify(way));

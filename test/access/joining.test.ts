@@ -140,8 +140,5 @@ test('`status` names the instances whose rules differ', async () => {
   });
   await new TrackerApi(second).ready();
   const { stdout } = await runSwarmkeeper(['status', '--tracker', `127.0.0.1:${first.clientPort}`]);
-  assert.match(
-    stdout,
-    /warning: the instances have different viewers \((first against second|second against first)\).*--viewer/,
-  );
+  assert.match(stdout, /warning: the instances have different viewers \((first \/ second|second \/ first)\).*--viewer/);
 });

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { formatCommand } from '../../src/cli/terminal/format-command.ts';
+import { OwnDataCheck } from '../../src/peer/disk/tree/own-data.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { otherUserMissing, runAsNobody } from '../harness/other-user.ts';
 import { missingPrograms } from '../harness/programs.ts';
@@ -96,7 +97,7 @@ test('`up` and `status` print a link that signs in, but only to a terminal', {
   {
     await using up = new SwarmkeeperProcess(args);
     await up.until('the welcome', () => up.stdout.includes('Press Ctrl-C'));
-    const link = `Cluster pages: http://127.0.0.1:${port}/#token=${operatorIn(folder.path)}`;
+    const link = `Cluster pages: http://127.0.0.1:${port}/?pages#token=${operatorIn(folder.path)}`;
     await using watched = inTerminal(status);
     assert.ok((await watched.ended()).stdout.includes(link));
     assert.ok(up.stdout.includes(join(folder.path, 'operator.token')), up.stdout);
@@ -114,4 +115,36 @@ test('`up` and `status` print a link that signs in, but only to a terminal', {
   await up.until('the link', () => up.stdout.includes(`http://127.0.0.1:${port}/#token=${operatorIn(folder.path)}`));
   up.tell('\x03');
   await up.ended();
+});
+
+test('the link of `status` leads to the pages, not to the site of --redirect-url', async () => {
+  await using instance = await startSwarmkeeper({ args: ['--redirect-url', 'http://127.0.0.1:9/'] });
+  await using status = inTerminal(['status', '--tracker', `127.0.0.1:${instance.clientPort}`]);
+  const [link] = /http:\S+#token=\S+/.exec((await status.ended()).stdout)!;
+  assert.equal((await fetch(link, { redirect: 'manual' })).status, 200);
+});
+
+test('a token option also counts for an instance that a search finds on this machine', async () => {
+  await using folder = await temporaryFolder();
+  await using instance = await startSwarmkeeper({ args: ['--private'] });
+  const file = join(folder.path, 'wrong.token');
+  writeFileSync(file, 'not-the-token-of-the-viewers', { mode: 0o600 });
+  const byGroup = ['--group', formatGroup(instance.network.group), '--interface', '127.0.0.1'];
+  const { code, stderr } = await runSwarmkeeper(['status', ...byGroup, '--viewer-token-file', file]);
+  assert.equal(code, 1);
+  assert.match(stderr, /the token is wrong/);
+});
+
+test("nothing in a running instance's data folder can be shared", async () => {
+  await using instance = await startSwarmkeeper();
+  await using folder = await temporaryFolder();
+  const backup = ['backup', join(folder.path, 'backup'), '--tracker', `127.0.0.1:${instance.clientPort}`];
+  assert.equal((await runSwarmkeeper(backup)).code, 0);
+  const names = readdirSync(instance.dataDir);
+  assert.ok(names.includes('operator.token') && names.includes('snapshots'), names.join());
+  const check = new OwnDataCheck();
+  assert.deepEqual(
+    names.filter((name) => !check.covers(join(instance.dataDir, name))),
+    [],
+  );
 });

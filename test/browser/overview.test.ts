@@ -36,7 +36,10 @@ describe('the overview', { skip: browserMissing }, () => {
       const chart = (name: string) => page.getByRole('figure', { name });
       const topOf = async (name: string) => (await chart(name).boundingBox())!.y;
       await chart('Time to reply').getByText('No data').waitFor();
-      assert.equal(await topOf('Replies per second'), await topOf('Time to reply'));
+      // In one frame, because the history above the charts grows.
+      const pair = chart('Replies per second').or(chart('Time to reply'));
+      const [left, right] = await pair.evaluateAll((all) => all.map((each) => each.getBoundingClientRect().y));
+      assert.equal(left, right);
       await page.setViewportSize({ width: 390, height: 800 });
       await page.locator('.picture-column').waitFor();
       assert.ok((await happened(page).boundingBox())!.y < (await topOf('Replies per second')));

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import type { TestContext } from 'node:test';
@@ -15,6 +16,7 @@ export async function listenTo(t: TestContext, url: string): Promise<ServerSentE
   asking.on('error', () => {});
   asking.end();
   const [answer] = await once(asking, 'response');
+  assert.equal(answer.statusCode, 200, url);
   let text = '';
   answer.setEncoding('utf8').on('data', (part: string) => {
     const messages = (text + part).split('\n\n');

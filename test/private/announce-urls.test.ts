@@ -76,7 +76,11 @@ test('further shapes of announce URL work at a master and a slave', async (t) =>
   await using slave = await startSwarmkeeper({ network, args: ['--expect', '2', '--config', config, ...tls] });
   await site.change(slave, 'users', { users: [{ id: 'ann', passkey: KEY }] });
   const instances = [master, slave];
-  const events = await Promise.all(instances.map(({ url }) => listenTo(t, `${url}/api/v1/events`)));
+  const events = await Promise.all(
+    instances.map(async (each) =>
+      listenTo(t, `${each.url}/api/v1/events?access_token=${await new TrackerApi(each).token()}`),
+    ),
+  );
 
   for (const [way, ask] of Object.entries({
     'the fast path': byFastPath,

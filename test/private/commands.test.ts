@@ -42,10 +42,10 @@ test('an operator manages clients, totals and rules with `users` and `site`', as
     assert.match(shown, RegExp(`${SHA1}\n +Transmission 4.0.6 +127.0.0.1:7 +1 B .*\n.* ${PEER_ID.toString('hex')}\n`));
   });
 
-  await t.test('a viewer gets the totals, and is told that the clients are missing', async () => {
-    const shown = await succeed('users', 'show', 'ann', '--admin-token-file', tokenFile);
-    assert.match(shown, RegExp(`${SHA1}.*clients are not shown.*admin token`, 's'));
-    assert.doesNotMatch(shown, /Transmission/);
+  await t.test('a viewer sees nothing of a user', async () => {
+    const { code, stdout, stderr } = await run('users', 'show', 'ann', '--admin-token-file', tokenFile);
+    assert.deepEqual([code, stdout], [1, '']);
+    assert.match(stderr, /allows only reading/);
   });
 
   await t.test('ghosts are removed and totals corrected, but only those that are named', async () => {

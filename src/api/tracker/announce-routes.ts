@@ -2,27 +2,33 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { FastifyPluginAsync } from 'fastify';
+import { hasContentName, withoutContentName } from '../../bittorrent/content-query.ts';
 import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import { DOUBT_MS, isKeptStop } from '../../tracker/answering/late-announces.ts';
-import { announcerOf } from '../../tracker/front-ends/http/proxied-requests.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { AnnounceQueues } from '../access/announce-queues.ts';
 import { senderOf } from '../access/client-address.ts';
 import { sourceOf } from '../access/request-limits.ts';
 import { ApiError } from '../api-errors.ts';
+import type { Callers } from './access/callers.ts';
 import type { DumpSender } from './stats/send-dump.ts';
+
+export interface AnnounceOptions {
+  readonly proxies: TrustedProxies;
+  readonly callerOf: Callers['of'];
+  /** Answers a scrape without a query. By default that is refused. */
+  readonly fullScrapes?: DumpSender | undefined;
+}
 
 /**
  * The tracker protocol over HTTP (BEP 3, 48) for requests that the serve thread does not answer itself: keep-alive connections,
  * unusual requests, and platforms without batched system calls. The query is passed on undecoded: info-hashes in it are raw
  * bytes, which decoding as text would corrupt.
- * @param fullScrapes answers a scrape without a query; by default that is refused
  */
 export function announceRoutes(
   tracker: Tracker,
-  proxies: TrustedProxies,
-  fullScrapes?: DumpSender,
+  { proxies, callerOf, fullScrapes }: AnnounceOptions,
 ): FastifyPluginAsync {
   const queues = new AnnounceQueues();
   return async (app) => {
@@ -41,11 +47,13 @@ export function announceRoutes(
           if (path === '/scrape' && asked === '' && fullScrapes !== undefined && !tracker.isPrivate) {
             return fullScrapes.send(request, reply, { format: 'scrape' });
           }
-          const announcer = announcerOf(asked, senderOf(request), request.raw, proxies);
-          if (announcer === undefined) {
+          const client = proxies.announcerOf(senderOf(request), request.headers, request.raw.httpVersion);
+          if (client === undefined) {
             throw new ApiError(400, 'UNKNOWN_CLIENT', 'the reverse proxy does not say clearly who sent this request');
           }
-          const { client, query } = announcer;
+          // A proxy or tunnel lends its address to strangers.
+          const isNamedByStranger = hasContentName(asked) && callerOf(request).origin.address === undefined;
+          const query = isNamedByStranger ? withoutContentName(asked) : asked;
           const { socket } = request.raw;
           const queuedAt = performance.now();
           const { status, body } = await queues.run(sourceOf(client), async () => {

@@ -8,7 +8,7 @@ import { lazyPages } from '../lazy-pages.ts';
 import { metricsRoute } from '../metrics/metrics.ts';
 import { describeRoutes, OPENAPI_PATH } from '../openapi.ts';
 import type { ApiDescription } from '../openapi-document.ts';
-import { callerRoute } from './access/caller-route.ts';
+import { callerRoute, type Run } from './access/caller-route.ts';
 import { Guard } from './access/guard.ts';
 import { isMemberOrigin } from './access/member-origins.ts';
 import { allowOtherOrigins } from './access/other-origins.ts';
@@ -30,7 +30,7 @@ import { statsRoute } from './stats/stats-route.ts';
 
 export interface AppOptions extends EarlyPartsOptions {
   /** An admin token for the commands of the instance's user, and the file in which they find it (net/run-file.ts). */
-  readonly run?: { readonly token: string; readonly file: string } | undefined;
+  readonly run?: Run | undefined;
   /** Folder with the built pages, for tests. */
   readonly pages?: string | undefined;
 }
@@ -92,11 +92,12 @@ export async function buildApp(
   const openApi = describeRoutes(app, DESCRIPTION, logger);
   const dumps = new DumpSender(tracker, addressOf, (request) => guard.require(request, 'viewer'));
   const isAlwaysGzipped = options.statsGzip === 'always';
-  await app.register(announceRoutes(tracker, proxies, hasFullScrape ? dumps : undefined));
+  const fullScrapes = hasFullScrape ? dumps : undefined;
+  await app.register(announceRoutes(tracker, { proxies, fullScrapes, callerOf: (request) => guard.callerOf(request) }));
   await app.register(statsRoute(tracker, { path: statsPath, isAlwaysGzipped, dumps, guard }));
   await app.register(healthRoute(tracker));
   await app.register(identityRoute(tracker));
-  await app.register(callerRoute(guard, run?.file));
+  await app.register(callerRoute(guard, run));
   await app.register(metricsRoute(tracker, https));
   await app.register(clusterRoutes(tracker, events));
   await app.register(eventRoutes(events, { addressOf, guard, isWelcome }));

@@ -5,7 +5,7 @@ import type { Server } from 'node:http';
 import { createConnection, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { acceptDescriptors } from '../../../test/harness/accept-descriptors.ts';
-import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
+import { MemoryTracker, OPERATOR_TOKEN } from '../../../test/harness/memory-tracker.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { ANNOUNCES_PER_SOURCE } from '../access/announce-queues.ts';
@@ -17,6 +17,7 @@ import { buildApp } from './app.ts';
 import { type HandedConnections, handedConnections } from './handed-connections.ts';
 
 const SHORT = { headersMs: 300, requestMs: 300, keepAliveMs: 300, silenceMs: 5_000, checkMs: 50 };
+const AS_OPERATOR = `Host: localhost\r\nAuthorization: Bearer ${OPERATOR_TOKEN}\r\n`;
 const linuxOnly = { skip: process.platform !== 'linux' && 'descriptors are handed over on Linux only' };
 
 interface Stage {
@@ -214,7 +215,7 @@ test('delivers all pipelined replies to a client that reads late', linuxOnly, as
 
 test('reads a body that the hand-over split', linuxOnly, async (t) => {
   const body = JSON.stringify({ sha1s: Array.from({ length: 500 }, (_, i) => i.toString(16).padStart(40, '0')) });
-  const request = `POST /api/v1/admission/allow HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\nConnection: close\r\n\r\n${body}`;
+  const request = `POST /api/v1/admission/allow HTTP/1.1\r\n${AS_OPERATOR}Content-Type: application/json\r\nContent-Length: ${body.length}\r\nConnection: close\r\n\r\n${body}`;
   const { port, tracker } = await stage(t);
   const { socket, got } = await connect(t, port);
   socket.write(request.slice(0, 700));
@@ -252,7 +253,7 @@ test('answers unreadable, oversized and stalled requests with an error, then clo
     ['half a request', 'GET /announce?half HTTP/1.1\r\nHo', 408],
     [
       'half a body',
-      'PUT /api/v1/admission/mode HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{',
+      `PUT /api/v1/admission/mode HTTP/1.1\r\n${AS_OPERATOR}Content-Type: application/json\r\nContent-Length: 100\r\n\r\n{`,
       408,
     ],
   ];

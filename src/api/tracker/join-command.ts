@@ -81,7 +81,7 @@ export function joinCommand(
   return words.join(' ');
 }
 
-/** Counts on from the highest number in use: after a replacement, the number of members is itself part of a name. */
+/** Continues from the highest number in use: after a replacement, the number of members is itself part of a name. */
 function freeName(cluster: string, members: KnownCluster['members']): string {
   const stem = `${cluster.slice(0, LONGEST_STEM)}-`;
   const suffixes = members.filter(({ name }) => name.startsWith(stem)).map(({ name }) => name.slice(stem.length));

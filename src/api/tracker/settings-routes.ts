@@ -9,7 +9,6 @@ import { pagesAddress } from '../access/local-token.ts';
 import { SettingsSchema } from '../schemas.ts';
 import type { ClusterRules } from './access/cluster-rules.ts';
 import type { Guard } from './access/guard.ts';
-import { isThisMachine } from './access/origin.ts';
 import { joinCommandOf } from './join-command.ts';
 
 export interface SettingsRoutesOptions {
@@ -26,7 +25,7 @@ export function settingsRoutes(
   const version = programVersion();
   const peerPagesFor = (request: FastifyRequest): string | null => {
     const { rights, origin } = guard.callerOf(request);
-    if (peerPages === undefined || !origin.isDirect || !isThisMachine(origin.address ?? '')) return null;
+    if (peerPages === undefined || !origin.isHere) return null;
     // The address may contain the token of the peer.
     return rights === 'administrator' ? pagesAddress(peerPages) : peerPages;
   };

@@ -6,7 +6,7 @@ export function* aboutAccess({ members, accessConflicts = [] }: KnownCluster): I
   const namesOf = (group: readonly string[]): Phrase =>
     joined(members.filter(({ id }) => group.includes(id)).map(named), ' and ');
   for (const { rule, groups } of accessConflicts) {
-    const names = joined(groups.map(namesOf), ' against ');
+    const names = joined(groups.map(namesOf), ' / ');
     if (rule === 'release') {
       yield {
         kind: 'access',
@@ -18,7 +18,7 @@ export function* aboutAccess({ members, accessConflicts = [] }: KnownCluster): I
       yield {
         kind: 'access',
         cause: phrase`the instances have different ${rule === 'admin' ? 'admin tokens' : 'viewers'} (${names})`,
-        advice: phrase`give them the same ${options}, or give that to only one. The other instances allow only what all of these allow`,
+        advice: phrase`give them the same ${options}, or set it on only one instance. Instances without it allow only what all of these allow`,
       };
     }
   }

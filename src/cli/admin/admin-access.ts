@@ -1,14 +1,11 @@
-import { authority } from '../../net/address.ts';
-import { CommandError } from '../command-error.ts';
+import type { CommandError } from '../command-error.ts';
 import { adminToken } from '../options/access-tokens.ts';
 import { instanceSettings } from '../options/configuration.ts';
 import { expandHome } from '../options/home-paths.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
-import { warnOfClearText } from '../tracker-client/clear-text.ts';
 import { trackerClientCommand, trackerToChange } from '../tracker-client/client-options.ts';
-import { mayBeHere } from '../tracker-client/local-instance.ts';
-import { ADMIN_TOKEN_OPTION } from '../tracker-client/read-access.ts';
+import { ADMIN_TOKEN_OPTION, approveRecipient } from '../tracker-client/read-access.ts';
 
 /** Creates a command that needs the rights of an administrator. */
 export function adminCommand(name: string) {
@@ -63,17 +60,9 @@ export class AdminAccess {
     return file === undefined ? undefined : await this.#cleared(await adminToken(expandHome(file)));
   }
 
-  /** Returns the token if it may go to the instance. Anyone on the network can answer a multicast request, and would receive it. */
+  /** Returns the token if it may go to the instance. */
   async #cleared(token: string | undefined): Promise<string | undefined> {
-    const { host, port } = this.tracker;
-    if (this.#options.tracker === undefined && !mayBeHere(host)) {
-      const at = authority(host, port);
-      throw new CommandError(
-        'NOT_NAMED',
-        `the admin token is sent only to an instance that you name; if ${at}, which answered, is yours, add --tracker ${at}`,
-      );
-    }
-    await warnOfClearText(this.tracker);
+    await approveRecipient(this.tracker, this.#options);
     return token;
   }
 }

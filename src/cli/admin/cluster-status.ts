@@ -10,7 +10,7 @@ import { announceLines } from '../tracker-client/announce-lines.ts';
 import { askApi, ownTokens } from '../tracker-client/api-client.ts';
 import { clusterLines, warningText } from '../tracker-client/cluster-lines.ts';
 import { mayBeHere } from '../tracker-client/local-instance.ts';
-import { pagesLink } from '../tracker-client/pages-link.ts';
+import { PAGES_PATH, pagesLink } from '../tracker-client/pages-link.ts';
 import { areNamesakes, findRelatedCluster } from '../tracker-client/related-cluster.ts';
 import { warningLines } from '../tracker-client/warning-lines.ts';
 import { pastEvents } from './cluster-events.ts';
@@ -89,7 +89,7 @@ async function strayInstance(local: TrackerAddress, found: TrackerAddress): Prom
 /** Only the user of an instance gets its link. */
 async function signInLines(instance: TrackerAddress): Promise<string[]> {
   const own = await ownTokens(instance);
-  return own === undefined ? [] : ['', `Cluster pages: ${pagesLink(instance, own.operatorToken)}`];
+  return own === undefined ? [] : ['', `Cluster pages: ${pagesLink(instance, own.operatorToken, PAGES_PATH)}`];
 }
 
 function httpsLines(https: Https): string[] {

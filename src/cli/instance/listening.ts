@@ -3,7 +3,7 @@ import { waitingText } from '../../cluster/waiting-text.ts';
 import { authority, isLoopback, isWildcard } from '../../net/address.ts';
 import { OPERATOR_TOKEN_FILE } from '../options/access-tokens.ts';
 import { printJson, printLine, watchedTerminal } from '../terminal/output.ts';
-import { pagesLink } from '../tracker-client/pages-link.ts';
+import { PAGES_PATH, pagesLink } from '../tracker-client/pages-link.ts';
 import type { Listening } from './listening-line.ts';
 import type { RunningInstance } from './run-instance.ts';
 
@@ -50,7 +50,7 @@ export function printWelcome(instance: RunningInstance): void {
   printLine();
   const address = { host: tracker.clientHosts[0], port: tracker.clientPort };
   printLine(
-    `Cluster pages:  ${pagesLink(address, operatorToken, options.redirectUrl === undefined ? '/' : '/?pages')}`,
+    `Cluster pages:  ${pagesLink(address, operatorToken, options.redirectUrl === undefined ? '/' : PAGES_PATH)}`,
   );
   if (!watchedTerminal()) printLine(`Admin token:    in ${join(dataDir, OPERATOR_TOKEN_FILE)}`);
   printLine(`Status as JSON: http://${authority(tracker.clientHosts[0], tracker.clientPort)}/api/v1/cluster`);

@@ -2,14 +2,13 @@ import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import type { IncomingMessage } from 'node:http';
 import type { z } from 'zod';
-import { CallerSchema, ErrorSchema } from '../../api/schemas.ts';
-import { authority, isLoopback } from '../../net/address.ts';
-import { isOwnAddress } from '../../net/address-kind.ts';
+import { ErrorSchema } from '../../api/schemas.ts';
+import { authority } from '../../net/address.ts';
 import { type HttpReply, type HttpRequest, httpRequest } from '../../net/http/http-client.ts';
 import { readBody } from '../../net/http/reply-body.ts';
 import { readEvents } from '../../net/http/server-sent-events.ts';
 import { withTimeLimits } from '../../net/http/time-limits.ts';
-import { type RunTokens, readRunFile } from '../../net/run-file.ts';
+import { findRunTokens, type RunTokens } from '../../net/run-file.ts';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { CommandError } from '../command-error.ts';
@@ -111,11 +110,12 @@ export interface OwnInstance extends RunTokens {
 /** Returns the tokens of an instance on this machine; undefined unless this user runs it, or is root. */
 export async function ownTokens(address: TrackerAddress, timeoutMs?: number): Promise<OwnInstance | undefined> {
   const found = await lookup(address.host, { all: true }).catch(() => []);
-  for (const at of found.filter((each) => isLoopback(each.address) || isOwnAddress(each.address))) {
-    const asking = send(address, '/api/v1/caller', { at, timeoutMs, headers: { host: KNOWN_HOST } });
-    const answer = await asking.catch(() => undefined);
-    const file = answer && CallerSchema.safeParse(parseJson(answer.body)).data?.runFile;
-    const tokens = file ? await readRunFile(file, { host: at.address, port: address.port }) : undefined;
+  for (const at of found) {
+    const tokens = await findRunTokens({ host: at.address, port: address.port }, async (path) => {
+      const asking = send(address, path, { at, timeoutMs, headers: { host: KNOWN_HOST } });
+      const answer = await asking.catch(() => undefined);
+      return answer && parseJson(answer.body);
+    });
     if (tokens !== undefined) return { ...tokens, at };
   }
   return undefined;

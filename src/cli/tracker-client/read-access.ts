@@ -1,7 +1,10 @@
+import { authority } from '../../net/address.ts';
+import { CommandError } from '../command-error.ts';
 import { ADMIN_TOKEN_VARIABLE, adminToken, VIEWER_TOKEN_VARIABLE, viewerToken } from '../options/access-tokens.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { instanceBeside, trackerClientCommand, trackerToAsk } from './client-options.ts';
+import { mayBeHere } from './local-instance.ts';
 
 export const ADMIN_TOKEN_OPTION = [
   '--admin-token-file <file>',
@@ -29,20 +32,35 @@ export async function trackerToRead(options: ReadingOptions): Promise<TrackerAdd
 /**
  * Returns the instance with the user's token. If a search has found a master that refuses this machine, it returns this machine's instance.
  * @param local from `instanceBeside`
- * @throws {CommandError} as `adminToken`
+ * @throws {CommandError} as `adminToken` and `approveRecipient`
  */
 export async function readableInstance(
   found: TrackerAddress,
   options: ReadingOptions,
   local: TrackerAddress | undefined,
 ): Promise<TrackerAddress> {
-  // Anyone on the network can answer a search, so a token goes only to an instance that the user has named.
-  if (options.tracker === undefined) return local !== undefined && (await refuses(found)) ? local : found;
+  const isSearch = (options.tracker ?? options.adminTokenFile ?? options.viewerTokenFile) === undefined;
+  if (isSearch) return local !== undefined && (await refuses(found)) ? local : found;
   const token = await givenToken(options);
   if (token === undefined) return found;
-  const { warnOfClearText } = await import('./clear-text.ts');
-  await warnOfClearText(found);
+  await approveRecipient(found, options);
   return { ...found, token };
+}
+
+/** Call it before a token goes to this instance. Anyone on the network can answer a search, and would receive it. @throws {CommandError} NOT_NAMED */
+export async function approveRecipient(
+  instance: TrackerAddress,
+  options: Pick<ReadingOptions, 'tracker'>,
+): Promise<void> {
+  if (options.tracker === undefined && !mayBeHere(instance.host)) {
+    const at = authority(instance.host, instance.port);
+    throw new CommandError(
+      'NOT_NAMED',
+      `a token is sent only to an instance that you name; if ${at}, which answered, is yours, add --tracker ${at}`,
+    );
+  }
+  const { warnOfClearText } = await import('./clear-text.ts');
+  await warnOfClearText(instance);
 }
 
 /** Options come before variables, and the weaker token before the stronger one. */

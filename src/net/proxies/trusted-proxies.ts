@@ -56,11 +56,6 @@ export class TrustedProxies {
     return client;
   }
 
-  /** Returns whether the request seems to come through a proxy that is not trusted, and thus from anywhere. */
-  hidesClient(sender: string, headers: ForwardingHeaders, httpVersion: string): boolean {
-    return (isForwarded(headers) || httpVersion === '1.0') && !this.trusts(sender);
-  }
-
   /** Warns of a proxy that is not trusted. */
   warnOfStranger(proxy: string): void {
     this.#warnOnce(

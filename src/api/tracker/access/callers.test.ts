@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
+import { connect } from 'node:net';
 import { hostname } from 'node:os';
+import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { MemoryTracker } from '../../../../test/harness/memory-tracker.ts';
+import { proofOf } from '../../../net/run-file.ts';
 import { CallerSchema, ContentDetailSchema, type Rights } from '../../schemas.ts';
 import { AS_OPERATOR, appOf } from '../../testing/test-app.ts';
 import type { AppOptions } from '../app.ts';
@@ -69,6 +72,7 @@ test('--viewer and the viewer token replace the default viewers', async () => {
       'stranger',
     ],
     ['a client that such a proxy does not name', '192.0.2.8', { via: '1.1 proxy' }, 'stranger'],
+    ['a client that it does not name in any header', '192.0.2.8', {}, 'stranger'],
     ['a visitor behind a proxy that is not trusted', HERE, { 'x-forwarded-for': VISITOR }, 'stranger'],
     ['a visitor in a tunnel that ends at a named address', HERE, { host: 'tracker.example' }, 'stranger'],
   ]);
@@ -82,10 +86,21 @@ test('--viewer and the viewer token replace the default viewers', async () => {
   ]);
 });
 
+test('HTTP/1.0, as nginx uses it by default, hides the client, and the refusal does not advise to name the proxy', async () => {
+  for (const options of [{}, { viewers: [HERE] }]) {
+    await using app = await appOf(new MemoryTracker(), options);
+    const { port } = new URL(await app.listen({ host: HERE, port: 0 }));
+    const socket = connect(Number(port), HERE);
+    socket.write(`GET /api/v1/contents HTTP/1.0\r\nHost: ${HERE}\r\n\r\n`);
+    assert.match(await text(socket), /^HTTP\/1.1 401 .*through a proxy.*--trusted-proxy/s);
+  }
+});
+
 test('a private tracker has only named viewers', async () => {
   const tracker = Object.assign(new MemoryTracker(), { isPrivate: true });
   await assertRights({}, [['loopback', HERE, {}, 'stranger']], tracker);
   await assertRights({ viewers: [NEIGHBOUR] }, [['a named address', NEIGHBOUR, {}, 'named-viewer']], tracker);
+  await assertRights({ viewers: ['local'] }, [['a default viewer', NEIGHBOUR, {}, 'stranger']], tracker);
 });
 
 test('default viewers see how many peers a content has, but not their addresses', async () => {
@@ -106,8 +121,9 @@ test('default viewers see how many peers a content has, but not their addresses'
 test('only programs on this machine learn where the tokens are, and a wrong token is refused', async () => {
   await using app = await appOf(new MemoryTracker(), { run: RUN });
   const ask = (remoteAddress: string, headers: Headers = {}) =>
-    app.inject({ url: '/api/v1/caller', remoteAddress, headers });
-  assert.equal((await ask(HERE)).json().runFile, RUN.file);
+    app.inject({ url: '/api/v1/caller?challenge=x', remoteAddress, headers });
+  assert.partialDeepStrictEqual((await ask(HERE)).json(), { runFile: RUN.file, proof: proofOf(RUN.token, 'x') });
+  assert.equal((await ask(NEIGHBOUR)).json().proof, null);
   assert.equal((await ask(NEIGHBOUR, AS_OPERATOR)).json().runFile, null);
   assert.equal((await ask(HERE, { via: '1.1 proxy' })).json().runFile, null);
   assert.equal((await ask(HERE, { host: 'tracker.example' })).json().runFile, null);

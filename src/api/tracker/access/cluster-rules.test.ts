@@ -128,8 +128,8 @@ test('the status names the instances whose rules differ, and reveals no token or
   assert.deepEqual(
     warnings.map(({ cause }) => plainText(cause)),
     [
-      'the instances have different viewers (one and a against b)',
-      'the instances have different admin tokens (one against a)',
+      'the instances have different viewers (one and a / b)',
+      'the instances have different admin tokens (one / a)',
       "the cluster's rules of access do not apply at old, because of an older release",
     ],
   );

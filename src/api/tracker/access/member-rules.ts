@@ -48,7 +48,7 @@ export interface RulesInForce {
   readonly admin: string | undefined;
   /** At least one. A caller must satisfy them all. */
   readonly readings: readonly ReadingRule[];
-  /** Why they shut out the default viewers, if they do. */
+  /** Why the default viewers are shut out, if they are. */
   readonly closedBy: 'options' | 'earlier-options' | 'private' | 'joining' | undefined;
   /** The next `MemberRules.isClosed`. */
   readonly isClosed: boolean | undefined;
@@ -88,24 +88,31 @@ export function rulesInForce(
   const admins = new Set(told.flatMap(({ admin }) => admin ?? []));
   const admin = own.admin ?? (admins.size === 1 ? [...admins][0] : undefined);
 
+  // An instance may hear that the cluster is private long before it has the data. The word of the dead counts
+  // only without a master, because it may be outdated.
+  const hasMaster = members.some(({ id, alive }) => alive && id === master);
+  const witnesses = hasMaster ? others.filter(({ alive }) => alive) : others;
+  const isPrivate = own.isPrivate || witnesses.some(({ rules }) => parseRules(rules)?.isPrivate);
+
   const declared = own.reading ? [own.reading] : told.flatMap(({ reading }) => reading ?? []);
   if (declared.length > 0) {
     const isClosed = declared.some(({ viewers }) => !viewers.includes(LOCAL_VIEWERS));
-    return { operators, admin, readings: declared, closedBy: isClosed ? 'options' : undefined, isClosed };
+    const closedBy = isClosed ? 'options' : reasonToClose(isPrivate, false);
+    return { operators, admin, readings: isPrivate ? declared.map(withoutLocal) : declared, closedBy, isClosed };
   }
 
   const hasJoined = members.some(({ voter }) => voter);
   const hasHeardAll = hasJoined && told.length === others.length;
   const isKnown = hasHeardAll || all.some(({ isClosed }) => isClosed !== undefined);
   const isClosed = isKnown ? all.some((rules) => rules.isClosed) : undefined;
-  // An instance may hear that the cluster is private long before it has the data. The word of the dead counts
-  // only without a master, because it may be outdated.
-  const hasMaster = members.some(({ id, alive }) => alive && id === master);
-  const witnesses = hasMaster ? others.filter(({ alive }) => alive) : others;
-  const isPrivate = own.isPrivate || witnesses.some(({ rules }) => parseRules(rules)?.isPrivate);
   const closedBy = reasonToClose(isPrivate, isClosed);
   const viewers = closedBy === undefined ? [LOCAL_VIEWERS] : [];
   return { operators, admin, readings: [{ viewers }], closedBy, isClosed };
+}
+
+/** A private tracker has no default viewers, even if an option from its open days asks for them. */
+function withoutLocal(rule: ReadingRule): ReadingRule {
+  return { ...rule, viewers: rule.viewers.filter((each) => each !== LOCAL_VIEWERS) };
 }
 
 function reasonToClose(isPrivate: boolean, isClosed: boolean | undefined): RulesInForce['closedBy'] {

@@ -6,29 +6,29 @@ import type { TrustedProxies } from '../../../net/proxies/trusted-proxies.ts';
 import { hasProxyHeaders, isProxied, senderOf } from '../../access/client-address.ts';
 import { type HostNames, parseHost } from '../../access/host-names.ts';
 
-/** Where a request comes from. Every sign of a proxy or tunnel only takes rights away, so forging one gains nothing. */
+/** Where a request comes from. A sign of a proxy or tunnel only takes rights away, unless everybody may read anyway. */
 export interface Origin {
   /** Undefined if a proxy or tunnel hides the client. */
   readonly address: string | undefined;
-  /** False if the request has or may have passed a proxy. Such a client reads only if the operator has named it. */
+  /** False behind any proxy. A client that a trusted one names reads only if the operator has named it too. */
   readonly isDirect: boolean;
+  /** Whether the client is a program on this machine. */
+  readonly isHere: boolean;
 }
+
+const HIDDEN: Origin = { address: undefined, isDirect: false, isHere: false };
 
 export function originOf(request: FastifyRequest, proxies: TrustedProxies, hosts: HostNames): Origin {
   const sender = senderOf(request);
   if (hasProxyHeaders(request.headers)) {
     const client = proxies.clientOf(sender, request.headers);
-    return { address: client === sender ? undefined : client, isDirect: false };
+    return client === sender ? HIDDEN : { ...HIDDEN, address: client };
   }
-  if (isProxied(request.socket)) return { address: sender, isDirect: false };
-  if (isTunnelled(request, sender, hosts)) return { address: undefined, isDirect: false };
-  const isProxyMachine = proxies.trusts(sender) && !isThisMachine(sender);
+  if (isProxied(request.socket)) return { ...HIDDEN, address: sender };
   // By default nginx adds no header, but it uses HTTP/1.0.
-  return { address: sender, isDirect: !isProxyMachine && request.raw.httpVersion !== '1.0' };
-}
-
-export function isThisMachine(address: string): boolean {
-  return isLoopback(address) || isOwnAddress(address);
+  if (request.raw.httpVersion === '1.0' || isTunnelled(request, sender, hosts)) return HIDDEN;
+  const isHere = isLoopback(sender) || isOwnAddress(sender);
+  return proxies.trusts(sender) && !isHere ? HIDDEN : { address: sender, isDirect: true, isHere };
 }
 
 /** A TCP tunnel changes no header, but its visitors ask for the name or address of its other end. */

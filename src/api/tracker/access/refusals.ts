@@ -29,7 +29,7 @@ function aboutViewers(caller: Caller, rules: RulesInForce): string {
 
 function causeFor({ token, rights, origin }: Caller, { closedBy }: RulesInForce): string {
   if (token === 'wrong') return 'the token is wrong';
-  if (origin.address === undefined) return 'the headers or the host name of this request show a proxy or tunnel';
+  if (origin.address === undefined) return 'this request seems to come through a proxy or tunnel';
   if (rights === 'viewer') return 'only named viewers may read the addresses of peers';
   return closedBy === undefined ? 'only machines in its own network may read this tracker' : CAUSES[closedBy];
 }

@@ -35,7 +35,8 @@ export function statsRoute(tracker: Tracker, options: StatsOptions): FastifyPlug
       }
       if (mode === 'top10' || mode === 'top100') return dumps.send(request, reply, { format: mode });
       const wish = { format: dumpFormatOf(mode, query.get('format') ?? 'ben'), isGzipped: isAlwaysGzipped };
-      return dumps.send(request, reply, { ...wish, isFresh: guard.has(request, 'named-viewer') });
+      const isFresh = guard.has(request, 'named-viewer') || guard.callerOf(request).origin.isHere;
+      return dumps.send(request, reply, { ...wish, isFresh });
     });
   };
 }

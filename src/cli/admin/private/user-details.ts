@@ -10,7 +10,7 @@ import { clientLines, implausibleOf, totalsLines, userLines } from './user-lines
 export async function showUser(site: SiteClient, id: string, json: boolean): Promise<void> {
   const user = await readUser(site, id);
   let problem: CommandError | undefined;
-  // Viewers, and clusters with members of release 0.3.0, have only the totals.
+  // Clusters with members of release 0.3.0 have only the totals.
   const clients = await readClients(site, id).catch((error: CommandError) => {
     if (error.code === 'UNREACHABLE' || mayPass(error)) throw error;
     problem = error;

@@ -147,7 +147,7 @@ async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodTy
     if (code === 'TABLES_BEHIND') throw new TrackerError('NO_ANSWER', `${at}: ${message}`);
     if (code === 'UNAUTHORIZED') {
       const advice =
-        'use an info hash, a magnet link or a torrent file, or ask its operator to add this machine with --viewer';
+        'use an info hash, a magnet link or a torrent file, or ask its operator to allow this machine with --viewer';
       throw new TrackerError('REFUSED', `the tracker at ${at} does not show its list to this machine; ${advice}`);
     }
     throw new TrackerError(

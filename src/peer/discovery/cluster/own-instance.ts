@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import { readRunFile } from '../../../net/run-file.ts';
+import { findRunTokens } from '../../../net/run-file.ts';
 import { ignoreTrackerError } from '../trackers/tracker-error.ts';
 
 /** An instance that this user runs on this machine, with its token. */
@@ -27,8 +27,7 @@ export async function findOwnInstance(
     IDENTITY.safeParse(await tryToRead(endpoint, '/api/v1/identity')).data?.clusterId;
   for (const host of new Set([refuser.host, ...hosts])) {
     const endpoint = { host, port: refuser.port };
-    const file = CALLER.safeParse(await tryToRead(endpoint, '/api/v1/caller')).data?.runFile;
-    const tokens = file === undefined ? undefined : await readRunFile(file, endpoint);
+    const tokens = await findRunTokens(endpoint, (path) => tryToRead(endpoint, path));
     if (tokens === undefined) continue;
     const cluster = await clusterOf(endpoint);
     if (cluster !== undefined && cluster === (await clusterOf(refuser))) return { endpoint, token: tokens.runToken };
@@ -36,5 +35,4 @@ export async function findOwnInstance(
   return undefined;
 }
 
-const CALLER = z.object({ runFile: z.string() });
 const IDENTITY = z.object({ clusterId: z.string() });

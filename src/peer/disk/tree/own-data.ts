@@ -13,8 +13,11 @@ const FIRST_NAMES: ReadonlySet<string> = new Set(MARKS.map(([path]) => path.spli
 /** The state of a command that keeps nothing. */
 const TEMPORARY_STATE = /^swarmkeeper-share-\w{6}$/;
 /** `--data` may name a folder that has files of the user too. These entries are ours. */
-const OWN_ENTRY =
-  /^(?:peer|get|versions|hashes|torrents|by-machine|(?:trackers|machines)\.json|(?:tracker|log|etcd|machine)\.db.*)$/;
+const OWN_ENTRIES = [
+  /^(?:peer|get|versions|hashes|torrents|by-machine|(?:trackers|machines)\.json|machine\.db.*)$/,
+  // An instance's. Each file may have a journal or an unfinished copy beside it.
+  /^(?:snapshots|restoring|starts-closed|(?:(?:tracker|log|etcd)\.db|(?:run|member-profiles)\.json|operator\.token).*)$/,
+];
 /** The files that those entries hold for the user. */
 const FOR_THE_USER = /^(?:(?:by-machine\/[^/]+\/)?peer\/(?:uploads|downloads)(?:\/|$)|torrents\/)/;
 const PATH_KEYS = { name: /^places\.key(?:\.|$)/, bytes: 32n };
@@ -78,7 +81,7 @@ export class OwnDataCheck {
 
 /** Returns whether an entry of a data folder is Swarmkeeper's. */
 export function isOwnEntry(name: string): boolean {
-  return OWN_ENTRY.test(name);
+  return OWN_ENTRIES.some((entries) => entries.test(name));
 }
 
 function statsOf(path: string): BigIntStats | undefined {

@@ -1,6 +1,7 @@
 import type { TargetParser } from '../../../bittorrent/tracker-target.ts';
 import { parseIp } from '../../../net/address.ts';
 import { endpointHost } from '../../../net/linux/socket-address.ts';
+import { parseForwardingHeaders } from '../../../net/proxies/forwarding-headers.ts';
 import type { TrustedProxies } from '../../../net/proxies/trusted-proxies.ts';
 import { HEAD_BYTES, type TcpAcceptor } from '../../../net/tcp/tcp-acceptor.ts';
 import { wantsTls } from '../../../net/tls/wants-tls.ts';
@@ -13,7 +14,6 @@ import { replyHead } from './http-reply-head.ts';
 import { parseRequestHead, type TrackerRequestHead } from './http-request-head.ts';
 import type { HttpsEntrances } from './https-entrances.ts';
 import type { RespondHttp } from './master-http.ts';
-import { behindProxies } from './proxied-requests.ts';
 import { UnfinishedRequests, type UnservedConnection } from './unfinished-requests.ts';
 
 export interface FastPathOptions {
@@ -63,11 +63,12 @@ export function serveHttp(acceptor: TcpAcceptor, options: FastPathOptions): { cl
   };
   const unfinished = new UnfinishedRequests<DescriptorConnection>(proxies, (connection, head, reported) => {
     const { fd, host } = connection;
-    const parsed = parseRequestHead(head, parseTarget);
-    const request = parsed && behindProxies(parsed, reported ?? host, proxies);
-    if (request !== undefined) {
-      if (request.isKeepAlive) answerKeepAlive(connection, request, parseIp(request.client)!, reported);
-      else answerLast(fd, request, parseIp(request.client)!);
+    const request = parseRequestHead(head, parseTarget);
+    const client =
+      request && proxies.announcerOf(reported ?? host, parseForwardingHeaders(request.proxied), request.httpVersion);
+    if (request !== undefined && client !== undefined) {
+      if (request.isKeepAlive) answerKeepAlive(connection, request, parseIp(client)!, reported);
+      else answerLast(fd, request, parseIp(client)!);
     } else if (https.isOpen && wantsTls(head)) {
       if (!https.enter(fd, head, reported ?? host, reported !== undefined)) acceptor.replyAndClose(fd, reply, 0);
     } else {

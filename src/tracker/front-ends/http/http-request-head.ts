@@ -1,3 +1,4 @@
+import { hasContentName } from '../../../bittorrent/content-query.ts';
 import { parseTrackerTarget, type TargetParser, type TrackerTarget } from '../../../bittorrent/tracker-target.ts';
 import { HEAD_BYTES } from '../../../net/tcp/tcp-acceptor.ts';
 
@@ -34,6 +35,8 @@ export function parseRequestHead(
   const target = parseTarget(text.slice(start, space));
   // The general server has the full scrape, which is a request without a query.
   if (target === undefined || target.query === '') return undefined;
+  // It also decides who may name a content.
+  if (hasContentName(target.query)) return undefined;
   const headers = text.slice(space);
   const isNotable = NOTABLE_HEADER.test(headers);
   if (isNotable && UNUSUAL_HEADER.test(headers)) return undefined;

@@ -1,4 +1,5 @@
 import type { TargetParser } from '../../../bittorrent/tracker-target.ts';
+import { parseForwardingHeaders } from '../../../net/proxies/forwarding-headers.ts';
 import type { TrustedProxies } from '../../../net/proxies/trusted-proxies.ts';
 import { HEAD_BYTES } from '../../../net/tcp/tcp-acceptor.ts';
 import { countHandshake, type HandshakeCounts, type HandshakeOutcome } from '../../../net/tls/handshake-counts.ts';
@@ -7,9 +8,8 @@ import type { TlsSession } from '../../../net/tls/tls-session.ts';
 import type { StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import type { SecureConnection } from '../../base/connections.ts';
 import { replyHead } from '../../front-ends/http/http-reply-head.ts';
-import { mayBeUnfinished, parseRequestHead } from '../../front-ends/http/http-request-head.ts';
+import { mayBeUnfinished, parseRequestHead, type TrackerRequestHead } from '../../front-ends/http/http-request-head.ts';
 import type { Arrival } from '../../front-ends/http/https-entrances.ts';
-import { behindProxies } from '../../front-ends/http/proxied-requests.ts';
 import type { Request } from './https-messages.ts';
 import type { WaitingConnections } from './waiting-connections.ts';
 
@@ -124,18 +124,23 @@ export class HttpsConnection {
       if (state !== 'open') this.close();
       return;
     }
-    const asked = request && behindProxies(request, this.#host, this.#context.proxies);
-    if (asked === undefined) {
+    const client = request && this.#senderOf(request);
+    if (request === undefined || client === undefined) {
       this.#handOver();
       return;
     }
     this.#stopWaiting();
     this.#received = NOTHING;
     // A client that has left may have sent a `stopped`, which still counts.
-    const closes = state !== 'open' || !asked.isKeepAlive;
+    const closes = state !== 'open' || !request.isKeepAlive;
     this.#asked = { closes };
     const delayMs = stalls.delayMs(this.#readAt);
-    this.#context.ask([this.#id, asked.path, asked.query, asked.client, delayMs]);
+    this.#context.ask([this.#id, request.path, request.query, client, delayMs]);
+  }
+
+  #senderOf({ proxied, httpVersion }: TrackerRequestHead): string | undefined {
+    if (proxied === '') return this.#host;
+    return this.#context.proxies.announcerOf(this.#host, parseForwardingHeaders(proxied), httpVersion);
   }
 
   #handOver(): void {

@@ -79,7 +79,7 @@ function MemberLink({ member }: { member: Member }) {
   const address = addressOf(member);
   if (address === undefined) return <span class="cell-sub">address unknown</span>;
   return (
-    <InstanceLink class="cell-sub" href={`${location.protocol}//${address}/`}>
+    <InstanceLink class="cell-sub" href={`${location.protocol}//${address}/?pages`}>
       {address}
     </InstanceLink>
   );

@@ -43,8 +43,8 @@ describe('the pages of the cluster', { skip: browserMissing }, () => {
       assert.deepEqual(rules.get('default-src'), ["'none'"]);
       assert.deepEqual(rules.get('script-src'), ["'self'"]);
       assert.deepEqual(rules.get('style-src'), ["'self'"]);
-      assert.deepEqual(rules.get('connect-src')?.[0], "'self'");
-      assert.doesNotMatch(policy, /unsafe|\*|https?:(?!\/\/)/);
+      // Strangers get this policy too, so it cannot list the instances.
+      assert.doesNotMatch(policy.replace('connect-src *;', ''), /unsafe|\*|https?:/);
       const html = await response.text();
       for (const [, attributes, content] of html.matchAll(/<script\b([^>]*)>([^<]*)<\/script>/g)) {
         assert.match(attributes, / src="\/[^"]+"/);
@@ -127,7 +127,7 @@ describe('the pages of the cluster', { skip: browserMissing }, () => {
       ['/settings', (page) => page.getByRole('table').getByText(sha1).waitFor()],
     ];
     const servers = cluster.instances.map(({ url }) => url);
-    await browser.visit(watched.url, { servers, serversMayGo: true }, async (page) => {
+    await browser.visit(await new TrackerApi(watched).link(), { servers, serversMayGo: true }, async (page) => {
       for (const [path, shown] of shows) {
         await page.goto(watched.url + path);
         await shown(page);

@@ -23,15 +23,14 @@ function advised(member, words) {
   });
 }
 
-/** Returns an administrator's access whose first change waits for `other`. */
+/** Returns an administrator's access whose second request waits for `other`. The first one reads the members. */
 async function overtakenBy(other, { clientPort }) {
   const access = await AdminAccess.open({ tracker: { host: '127.0.0.1', port: clientPort } });
-  let done: Promise<void> | undefined;
+  let requests = 0;
   return {
     tracker: access.tracker,
     async ask(request) {
-      done ??= other();
-      await done;
+      if (++requests === 2) await other();
       return await access.ask(request);
     },
   };

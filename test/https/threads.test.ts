@@ -107,13 +107,16 @@ describe('The HTTPS threads', { skip: !hasBatchedCalls }, () => {
     }
   });
 
-  test("leave admin rights to the instance's own user, and give none through a proxy", async () => {
+  test('pass on the admin token, and give no rights through a proxy', async () => {
     const body = '{"mode":"open"}';
     const headers = `Content-Type: application/json\r\nContent-Length: ${body.length}\r\n`;
     const change = get('/api/v1/admission/mode', headers).replace('GET', 'PUT') + body;
-    assert.equal((await ask(change)).status, 204);
+    assert.equal((await ask(change)).status, 401);
+    const token = await api.token();
+    assert.equal((await ask(change.replace('\r\n', `\r\nAuthorization: Bearer ${token}\r\n`))).status, 204);
     const proxyHeader = encodeProxyHeader(2, '127.0.0.1');
-    assert.equal((await ask(change, { localAddress: PROXY, proxyHeader })).status, 401);
+    assert.equal((await ask(get('/api/v1/contents'))).status, 200);
+    assert.equal((await ask(get('/api/v1/contents'), { localAddress: PROXY, proxyHeader })).status, 401);
   });
 
   test('refuse the connections of an address that floods them, and serve another one meanwhile', {

@@ -136,7 +136,7 @@ test('get accepts every form of announce URL that our tracker serves', async (t)
   const at = `127.0.0.1:${tracker.clientPort}`;
   const body = JSON.stringify({ users: [{ id: 'ann', passkey: KEY }] });
   const headers = { 'content-type': 'application/json' };
-  assert.ok((await fetch(`http://${at}/api/v1/users`, { method: 'POST', headers, body })).ok);
+  assert.ok((await new TrackerApi(tracker).fetch('/api/v1/users', { method: 'POST', headers, body })).ok);
   const peer = await startPeer(await Stage.open(t));
   const paths = [...usual, ...shapes].map((path) => path.replace('KEY', KEY));
   const links = ['http', 'udp'].flatMap((protocol) =>

@@ -110,7 +110,10 @@ test('the commands work with release 0.3.0 and beside it, and say what needs an 
     ]) {
       const { code, stderr } = await run(...change);
       assert.equal(code, 1);
-      assert.match(stderr, instance === old ? /older release/ : /needs feature level 4/);
+      assert.match(
+        stderr,
+        instance === old || change.includes('--remove-content') ? /older release/ : /needs feature level 4/,
+      );
     }
   }
 });

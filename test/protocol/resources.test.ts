@@ -69,6 +69,7 @@ test('10,000 bad HTTP requests do not increase memory or open descriptors', { sk
   await using tracker = await startSwarmkeeper({ env: WITH_MEMORY_PROBE });
   const { clientPort, pid } = tracker;
   const before = openDescriptors(pid);
+  const token = await new TrackerApi(tracker).token();
   const query = announceQuery(newInfoHash(), 1);
   /** Bad requests and the expected status of their replies. */
   const bad: [request: string, status: number][] = [
@@ -77,13 +78,13 @@ test('10,000 bad HTTP requests do not increase memory or open descriptors', { sk
     [httpGet(`/announce?${query}`).replace('info_hash=', 'hash='), 200],
     [httpGet('/scrape'), 200],
     [httpGet('/nothing'), 404],
-    [httpGet('/api/v1/contents/xyz'), 403],
+    [httpGet('/api/v1/contents/xyz'), 401],
     [httpGet('/api/v1/contents/xyz').replace('Host: tracker', 'Host: localhost'), 400],
     [`POST /announce?${query} HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\nConnection: close\r\n\r\n`, 404],
     ['\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03', 400],
     [httpGet(`/announce?${'x'.repeat(17_000)}`), 431],
     [
-      `PUT /api/v1/admission/mode HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 1\r\n\r\n{`,
+      `PUT /api/v1/admission/mode HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ${token}\r\nContent-Type: application/json\r\nContent-Length: 1\r\n\r\n{`,
       400,
     ],
   ];

@@ -8,16 +8,12 @@ import type { Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { OPERATOR_TOKEN_FILE } from '../options/access-tokens.ts';
 
-/** The admin tokens that an instance makes for its user. */
-export interface OwnTokens extends RunTokens {
-  /** False if the data folder has the operator's token already. It is kept, so that a restart signs nobody out. */
-  readonly isNew: boolean;
-}
-
-/** Writes nothing, because another instance may still use the folder. */
-export function ownTokens(folder: string): OwnTokens {
-  const stored = storedOperatorToken(folder);
-  return { runToken: newToken(), operatorToken: stored ?? newToken(), isNew: stored === undefined };
+/**
+ * Returns the admin tokens that an instance makes for its user. The operator's is kept, so that a restart signs nobody out.
+ * It writes nothing, because another instance may still use the folder.
+ */
+export function ownTokens(folder: string): RunTokens {
+  return { runToken: newToken(), operatorToken: storedOperatorToken(folder) ?? newToken() };
 }
 
 export function storedOperatorToken(folder: string): string | undefined {
@@ -30,14 +26,15 @@ export function storedOperatorToken(folder: string): string | undefined {
 }
 
 /** Leaves the tokens in the data folder of a running instance. A full disk must not stop the instance, so a failure is only logged. */
-export async function storeTokens({ isNew, ...tokens }: OwnTokens, tracker: Tracker, logger: Logger): Promise<void> {
+export async function storeTokens(tokens: RunTokens, tracker: Tracker, logger: Logger): Promise<void> {
   const { member, listening } = tracker.settings;
   const endpoints = [
     ...listening.hosts.map((host) => ({ host, port: tracker.clientPort })),
     ...listening.moreAddresses.filter(({ protocol }) => protocol === 'tcp'),
   ];
   try {
-    if (isNew) await replaceFile(join(member.folder, OPERATOR_TOKEN_FILE), `${tokens.operatorToken}\n`);
+    // Even an unchanged token is written, which makes its file private again.
+    await replaceFile(join(member.folder, OPERATOR_TOKEN_FILE), `${tokens.operatorToken}\n`);
     await writeRunFile(runFileIn(member.folder), tokens, endpoints);
   } catch (error) {
     logger.warn(

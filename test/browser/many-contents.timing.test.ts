@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { announceContents } from '../harness/announce-contents.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { browserMissing, type Page, TestBrowser, waitOnPage } from './browser.ts';
 
@@ -26,7 +27,7 @@ describe('many contents', { skip: browserMissing }, () => {
     const wanted = contentOf('The Needle.mkv', 4_000_000_000);
     contents.splice(54_321, 0, wanted);
     await announceContents(instance.clientPort, contents);
-    await browser.visit(`${instance.url}/contents`, {}, async (page) => {
+    await browser.visit(await new TrackerApi(instance).link('/contents'), {}, async (page) => {
       await page.getByText('100,001').filter({ visible: true }).first().waitFor();
       // Sorting this many takes long, so the instance first answers from its old copy. Nothing changes afterwards.
       await announceContents(instance.clientPort, [contentOf('the last one')]);

@@ -209,7 +209,7 @@ describe('`up`', { concurrency: 2 }, () => {
     assert.equal(code, 1);
     for (const n of [1, 2, 3]) assert.match(stdout, died(n));
     assert.equal(stdout.match(/ stopped \(pid \d+, ended with exit code 0\)/g)?.length, 1);
-    assert.match(withoutStalls(stderr), /^swarmkeeper: all instances have ended; /);
+    assert.match(withoutStalls(stderr), /^swarmkeeper: all instances on this machine have ended; /);
   });
 
   test('a single instance can become a cluster of three and keeps its data, but cannot go back to one', async () => {

@@ -64,9 +64,10 @@ test('an operator manages clients, totals and rules with `users` and `site`', as
     assert.equal(code, 1);
     assert.match(stderr, /ann has no totals in/);
     assert.partialDeepStrictEqual(await site.user(instance, 'ann'), { uploaded: 9 });
+    assert.doesNotMatch(await succeed('site', '--remove-content', SHA1), /right hash/);
     assert.match(await succeed('site', '--content', SHA1), RegExp(`Registered ${SHA1}`));
     for (const other of ['0'.repeat(40), `${SHA1.slice(0, -1)}a`, mistyped]) {
-      assert.match(await succeed('site', '--remove-content', other), /was not on the allow-list/);
+      assert.match(await succeed('site', '--remove-content', other), /was neither announced nor on the allow-list/);
     }
     assert.match(await succeed('site', '--remove-content', SHA1), RegExp(`Removed ${SHA1}`));
     await succeed('site', '--content', SHA1);

@@ -28,6 +28,8 @@ export function keygenCommand() {
         throw unwritten(out, error);
       });
       if (json) printJson({ event: 'key', file: out });
+      else if (out.endsWith('.token'))
+        printLine(`The token is in ${out}. Use it with --admin-token-file or --viewer-token-file.`);
       else {
         printLine(`The key is in ${out}. Next: copy it to each machine, and use it for one of these:`);
         printLine(`  a cluster      start every instance with --key-file ${out}`);

@@ -352,6 +352,6 @@ function noneLeft(ends: readonly ChildEnd[]): CommandError {
   if (ends.length === 1 && error) return error;
   return new CommandError(
     error?.code ?? 'ALL_ENDED',
-    `all instances have ended${error ? ` (${error.message})` : ''}; no acknowledged data is lost, so start them again`,
+    `all instances on this machine have ended${error ? ` (${error.message})` : ''}; no acknowledged data is lost, so start them again`,
   );
 }

@@ -132,7 +132,7 @@ export const INSTANCE_FLAGS = {
     secret: { kind: 'token', variable: ADMIN_TOKEN_VARIABLE },
   },
   '--viewer <address>': {
-    help: 'Address or network (CIDR) that may see the pages, the API, the metrics and the addresses of peers; may be repeated. All others then need a token. `local` lets this machine and private addresses see all but the addresses of peers (default: as at the other instances, or local)',
+    help: 'Address or network (CIDR) that may see the pages, the API, the metrics and the addresses of peers; may be repeated. All others then need a token. `local` lets this machine and private addresses see all but the addresses of peers, unless the tracker is private (default: as at the other instances, or local)',
     parse: values.viewers,
     onReload: 'applied',
   },

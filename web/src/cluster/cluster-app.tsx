@@ -57,7 +57,7 @@ export function ClusterApp() {
             <div class="status-and-sign-out">
               <LiveStatus />
               {token.value !== '' && (
-                <Button size="small" onClick={signOut}>
+                <Button size="small" onClick={signOut} title={`Sign out at ${location.host}`}>
                   Sign out
                 </Button>
               )}

@@ -21,14 +21,19 @@ function aboutAdminToken({ token }: Caller): string {
 }
 
 function aboutViewers(caller: Caller, rules: RulesInForce): string {
+  const withToken = `give a token with --viewer-token-file, --admin-token-file or ${HEADER}`;
+  if (caller.token === 'wrong') return `the token is wrong; ${withToken}`;
   const { address } = caller.origin;
   const options = address === undefined ? '--trusted-proxy and --viewer' : `--viewer ${address}`;
-  const advice = `start an instance with ${options}, or give a token with --viewer-token-file, --admin-token-file or ${HEADER}`;
-  return `${causeFor(caller, rules)}; ${advice}`;
+  // At any other instance, the option would contradict theirs.
+  const where =
+    rules.closedBy === 'options'
+      ? `add ${options} at each instance that sets the viewers or their token`
+      : `start an instance with ${options}`;
+  return `${causeFor(caller, rules)}; ${where}, or ${withToken}`;
 }
 
-function causeFor({ token, rights, origin }: Caller, { closedBy }: RulesInForce): string {
-  if (token === 'wrong') return 'the token is wrong';
+function causeFor({ rights, origin }: Caller, { closedBy }: RulesInForce): string {
   if (origin.address === undefined) return 'this request seems to come through a proxy or tunnel';
   if (rights === 'viewer') return 'only named viewers may read the addresses of peers';
   return closedBy === undefined ? 'only machines in its own network may read this tracker' : CAUSES[closedBy];

@@ -145,7 +145,7 @@ function listLines(list: PasskeyList): string[] {
   const { users, titleLines, columns, ruleColumns, ignoredColumns } = list;
   const lines = [`Imported ${users.length} ${noun(users, 'user')}.`];
   if (columns) lines.push(`The IDs are from the column "${columns.id}", the passkeys from "${columns.passkey}".`);
-  for (const { name, rule } of ruleColumns) lines.push(`The column "${name}" says ${RULES[rule].meaning}.`);
+  for (const { name, rule } of ruleColumns) lines.push(`The column "${name}" decides ${RULES[rule].meaning}.`);
   if (ruleColumns.length > 0) {
     const { disabled, seedOnly, expired } = restrictionsOf(list);
     lines.push(`Disabled: ${disabled}. May only seed: ${seedOnly}. Expired: ${expired}.`);

@@ -1,6 +1,6 @@
 import { Option } from '@commander-js/extra-typings';
 import { FactorsPageSchema, type SiteChange, type SiteContent, SiteSchema } from '../../../api/private-schemas.ts';
-import { AdmissionSchema } from '../../../api/schemas.ts';
+import { AdmissionSchema, ContentDetailSchema } from '../../../api/schemas.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { AdminAccess, adminCommand } from '../admin-access.ts';
@@ -142,6 +142,7 @@ function pageAt(sha1: string): string {
 
 async function remove(client: SiteClient, sha1: string, reason: string | undefined, json: boolean): Promise<void> {
   const { mode, sha1s } = await client.read(`admission?list=allow&${pageAt(sha1)}`, AdmissionSchema);
+  const isKnown = sha1s[0] === sha1 || (await isAnnounced(client, sha1));
   await client.change('site/contents', { remove: [sha1], reason });
   if (mode !== 'allow' && (await readContent(client, sha1))?.removalReason === undefined) {
     throw new CommandError(
@@ -150,7 +151,17 @@ async function remove(client: SiteClient, sha1: string, reason: string | undefin
     );
   }
   if (!json) printLine(`Removed ${sha1}. Its clients are refused from now on.`);
-  if (sha1s[0] !== sha1) printError(`${sha1} was not on the allow-list. Check that this is the right hash.`);
+  if (!isKnown) printError(`${sha1} was neither announced nor on the allow-list. Check that this is the right hash.`);
+}
+
+async function isAnnounced(client: SiteClient, sha1: string): Promise<boolean> {
+  try {
+    await client.read(`contents/${sha1}`, ContentDetailSchema);
+    return true;
+  } catch (error) {
+    if ((error as CommandError).code === 'NOT_FOUND') return false;
+    throw error;
+  }
 }
 
 /** People write the name of a program, which is not how its peer IDs begin. */

@@ -31,6 +31,14 @@ test('leaves out keys and tokens under any name that shows them, but no checksum
   for (const name of ownOf(source)) await assert.rejects(findSource(join(top, name), { own }), { code: 'OWN_DATA' });
 });
 
+test('leaves out token files that no option names, but no large file with their suffix', async () => {
+  const top = home('admin.token', 'operator.token');
+  writeFileSync(join(top, 'corpus.token'), 'word '.repeat(1_000));
+  const source = await findSource(top);
+  assert.deepEqual(ownOf(source), ['admin.token', 'operator.token']);
+  assert.deepEqual(namesOf(source), ['corpus.token', 'task']);
+});
+
 test('leaves out the data folders of this peer, of other peers and of trackers, and a watch ignores them', async () => {
   const top = home(...PEER, 'new/hashes/a', 'cluster/log.db', 'cluster/tracker.db', 'app/log.db', 'app/peer/main');
   const source = await findSource(top, { own: { paths: [join(top, 'new')] } });

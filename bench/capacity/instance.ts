@@ -4,6 +4,7 @@ import type { ChildProcess } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { askText } from '../../src/cli/tracker-client/api-client.ts';
 import { type MemoryWatch, watchMemory } from '../memory-use.ts';
 import { announcedPort, type Program, startProgram } from '../program.ts';
 import { LAUNCHER } from '../runner/install.ts';
@@ -46,7 +47,7 @@ export async function startInstance({ folder, intervalSeconds }: InstanceOptions
 }
 
 export async function stateHashOf({ port }: LargeInstance): Promise<string> {
-  const cluster = await (await fetch(`http://127.0.0.1:${port}/api/v1/cluster`)).json();
+  const cluster = JSON.parse(await askText({ host: '127.0.0.1', port }, '/api/v1/cluster'));
   return (cluster as { members: { stateHash: string }[] }).members[0].stateHash;
 }
 

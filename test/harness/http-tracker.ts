@@ -26,7 +26,7 @@ function formatQuery(fields: QueryFields): string {
 
 /** A request as most clients send it: in one packet, on a connection that serves only this request. */
 export function httpGet(target: string): string {
-  return `GET ${target} HTTP/1.1\r\nHost: tracker\r\nUser-Agent: test\r\nAccept-Encoding: gzip\r\nConnection: close\r\n\r\n`;
+  return `GET ${target} HTTP/1.1\r\nHost: localhost\r\nUser-Agent: test\r\nAccept-Encoding: gzip\r\nConnection: close\r\n\r\n`;
 }
 
 /** Announces over a new connection. */

@@ -63,7 +63,7 @@ class Side {
   }
 
   get(target: string): Promise<HttpReply> {
-    return askHttp(this.port, httpGet(target).replace('Host: tracker', 'Host: 127.0.0.1'));
+    return askHttp(this.port, httpGet(target));
   }
 
   async populate(infoHash: Uint8Array): Promise<void> {

@@ -5,7 +5,8 @@ import { expandHome } from '../options/home-paths.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { trackerClientCommand, trackerToChange } from '../tracker-client/client-options.ts';
-import { ADMIN_TOKEN_OPTION, approveRecipient } from '../tracker-client/read-access.ts';
+import { ADMIN_TOKEN_OPTION } from '../tracker-client/read-access.ts';
+import { approveRecipient } from '../tracker-client/token-recipient.ts';
 
 /** Creates a command that needs the rights of an administrator. */
 export function adminCommand(name: string) {

@@ -1,10 +1,7 @@
-import { authority } from '../../net/address.ts';
-import { CommandError } from '../command-error.ts';
 import { ADMIN_TOKEN_VARIABLE, adminToken, VIEWER_TOKEN_VARIABLE, viewerToken } from '../options/access-tokens.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { instanceBeside, trackerClientCommand, trackerToAsk } from './client-options.ts';
-import { mayBeHere } from './local-instance.ts';
 
 export const ADMIN_TOKEN_OPTION = [
   '--admin-token-file <file>',
@@ -43,24 +40,9 @@ export async function readableInstance(
   if (isSearch) return local !== undefined && (await refuses(found)) ? local : found;
   const token = await givenToken(options);
   if (token === undefined) return found;
+  const { approveRecipient } = await import('./token-recipient.ts');
   await approveRecipient(found, options);
   return { ...found, token };
-}
-
-/** Call it before a token goes to this instance. Anyone on the network can answer a search, and would receive it. @throws {CommandError} NOT_NAMED */
-export async function approveRecipient(
-  instance: TrackerAddress,
-  options: Pick<ReadingOptions, 'tracker'>,
-): Promise<void> {
-  if (options.tracker === undefined && !mayBeHere(instance.host)) {
-    const at = authority(instance.host, instance.port);
-    throw new CommandError(
-      'NOT_NAMED',
-      `a token is sent only to an instance that you name; if ${at}, which answered, is yours, add --tracker ${at}`,
-    );
-  }
-  const { warnOfClearText } = await import('./clear-text.ts');
-  await warnOfClearText(instance);
 }
 
 /** Options come before variables, and the weaker token before the stronger one. */

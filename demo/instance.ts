@@ -17,13 +17,15 @@ export interface Instance {
   readonly name: string;
   /** Of its pages. */
   readonly url: string;
+  /** A new instance admits only administrators until it knows its cluster. */
+  readonly token: string;
   readonly command: Command;
 }
 
 export async function startInstance(sandbox: Sandbox, name: string): Promise<Instance> {
   const command = sandbox.start(name, ['tracker', '--name', name, '--member-group', sandbox.memberGroup, ...OPTIONS]);
   const { clientPort } = await sandbox.waitFor(name, () => command.latest<{ clientPort: number }>('listening'));
-  return { name, url: `http://${HOST}:${clientPort}/`, command };
+  return { name, url: `http://${HOST}:${clientPort}/`, token: sandbox.token, command };
 }
 
 /** Starts three instances, and waits until they are a cluster. */
@@ -45,7 +47,8 @@ export async function findOutsider(instances: readonly Instance[]): Promise<stri
   for (const { id, name, alive, clientPort } of views.flatMap((view) => view?.members ?? [])) {
     if (!alive || instances.some((instance) => instance.name === name)) continue;
     // A member that was just killed may still count as alive, but it cannot answer.
-    const own = await ask<Cluster>({ name, url: `http://${HOST}:${clientPort}/` }, 'cluster').catch(() => undefined);
+    const outsider = { name, url: `http://${HOST}:${clientPort}/`, token: instances[0].token };
+    const own = await ask<Cluster>(outsider, 'cluster').catch(() => undefined);
     if (own?.self === id) return name;
   }
   return undefined;
@@ -77,9 +80,10 @@ export async function countPeers(instance: Instance, sha1: string): Promise<numb
 }
 
 /** Returns undefined if the instance does not have the answer yet. */
-async function ask<Reply>({ name, url }: Pick<Instance, 'name' | 'url'>, route: string): Promise<Reply | undefined> {
+async function ask<Reply>({ name, url, token }: Omit<Instance, 'command'>, route: string): Promise<Reply | undefined> {
   const signal = AbortSignal.timeout(REQUEST_MS);
-  const response = await fetch(`${url}api/v1/${route}`, { signal }).catch((cause: unknown) => {
+  const headers = { authorization: `Bearer ${token}` };
+  const response = await fetch(`${url}api/v1/${route}`, { signal, headers }).catch((cause: unknown) => {
     throw new Error(`${name} does not answer at ${url}`, { cause });
   });
   const body = await response.text();

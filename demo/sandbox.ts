@@ -19,7 +19,7 @@ export class Sandbox {
   readonly memberGroup = formatGroup(randomGroup(MEMBER_GROUP_PORT));
   readonly peerGroup = randomGroup(PEER_GROUP_PORT);
   /** The admin token of all instances. Unlike their own tokens, it outlasts each of them. */
-  readonly #token = randomBytes(16).toString('base64url');
+  readonly token = randomBytes(16).toString('base64url');
   readonly #cluster = `demo-${randomBytes(3).toString('hex')}`;
   #commands: Command[] = [];
   readonly #signal: AbortSignal;
@@ -40,7 +40,7 @@ export class Sandbox {
 
   /** Returns the address of a cluster's page. In a terminal, it signs the viewer in. */
   link(url: string): string {
-    return process.stdout.isTTY ? `${url}#token=${this.#token}` : url;
+    return process.stdout.isTTY ? `${url}#token=${this.token}` : url;
   }
 
   /** Starts a command on a free port of loopback, with `path(name)` as its data folder. */
@@ -49,7 +49,7 @@ export class Sandbox {
     const command = new Command(
       name,
       [...args, ...network, '--data', this.path(name)],
-      environment(this.folder, this.#token),
+      environment(this.folder, this.token),
     );
     this.#commands.push(command);
     return command;

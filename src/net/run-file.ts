@@ -9,7 +9,8 @@ import { isLoopback, withoutZone } from './address.ts';
 import { isOwnAddress } from './address-kind.ts';
 import { expandWildcards } from './wildcard-hosts.ts';
 
-const RUN_FILE = 'run.json';
+/** Each start replaces it, and a data folder may have files of the user too. So the name must be one that nobody else uses. */
+const RUN_FILE = 'swarmkeeper-run.json';
 const MAX_BYTES = 64 << 10;
 
 export interface Endpoint {

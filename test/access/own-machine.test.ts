@@ -66,7 +66,7 @@ test('another user of the machine is no administrator, and cannot read a token',
   await using instance = await startSwarmkeeper();
   await using other = runAsNobody(`(async () => {
     const { rights, runFile } = await (await fetch('${instance.url}/api/v1/caller')).json();
-    const problems = [runFile, runFile.replace('run.json', 'operator.token')].map((file) => {
+    const problems = [runFile, runFile.replace('swarmkeeper-run.json', 'operator.token')].map((file) => {
       try { require('fs').readFileSync(file); } catch ({ code }) { return code; }
     });
     const { status } = await fetch('${instance.url}/api/v1/cluster/step-down', { method: 'POST' });

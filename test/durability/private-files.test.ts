@@ -60,7 +60,7 @@ describe('private files', posixOnly, () => {
       const shared = name === 'peer' ? join(data, 'peer') : data;
       for (const folder of ['snapshots', 'downloads'])
         mkdirSync(join(shared, folder), { recursive: true, mode: 0o755 });
-      const own = ['notes.txt', 'snapshots/holiday.jpg'];
+      const own = ['notes.txt', 'run.json', 'snapshots/holiday.jpg'];
       for (const path of own) writeFileSync(join(shared, path), path, { mode: 0o644 });
       await run(data);
       await run(data);

@@ -13,7 +13,7 @@ const HERE = '127.0.0.1';
 const NEIGHBOUR = '10.231.7.7';
 const PROXY = '10.231.7.80';
 const VISITOR = '198.51.100.1';
-const RUN = { token: 'token-of-this-run', file: '/data/run.json' };
+const RUN = { token: 'token-of-this-run', file: '/data/swarmkeeper-run.json' };
 
 type Headers = Record<string, string>;
 type Case = [who: string, from: string, headers: Headers, rights: Rights];

@@ -99,7 +99,10 @@ test('does not block a page that repeats its wrong token while its user looks fo
 });
 
 test('accepts the tokens that instances made even from a blocked address', async (t) => {
-  const { ask } = await startApp(t, { adminToken: TOKEN, run: { token: 'of-this-run', file: '/data/run.json' } });
+  const { ask } = await startApp(t, {
+    adminToken: TOKEN,
+    run: { token: 'of-this-run', file: '/data/swarmkeeper-run.json' },
+  });
   const status = async (token: string) =>
     (
       await ask(

@@ -35,7 +35,7 @@ export function parseRequestHead(
   const target = parseTarget(text.slice(start, space));
   // The general server has the full scrape, which is a request without a query.
   if (target === undefined || target.query === '') return undefined;
-  // It also decides who may name a content.
+  // Only the general server decides who may name a content.
   if (hasContentName(target.query)) return undefined;
   const headers = text.slice(space);
   const isNotable = NOTABLE_HEADER.test(headers);

@@ -7,6 +7,7 @@ import { bencode } from './targets/bencode.ts';
 import { blobMessages } from './targets/blob-messages.ts';
 import { brokerMessages } from './targets/broker-messages.ts';
 import { byteRanges } from './targets/byte-ranges.ts';
+import { calendar } from './targets/calendar.ts';
 import { channelMessages } from './targets/channel-messages.ts';
 import { compressedBlocks } from './targets/compressed-blocks.ts';
 import { consensusMessages } from './targets/consensus-messages.ts';
@@ -93,6 +94,7 @@ export const TARGETS: readonly Target[] = [
   memberFrames,
   memberMessages,
   memberProfiles,
+  calendar,
   metainfo,
   neighbourMessages,
   opentrackerFiles,

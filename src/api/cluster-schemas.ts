@@ -146,7 +146,7 @@ export const ClusterSchema = z
     master: z.string().nullable().meta({ description: 'Member id of the master; null if there is none' }),
     masterSince: z.number().nullable().meta({
       description:
-        'When this instance first saw this master, Unix time in milliseconds; if the master is older than this instance, when the instance started',
+        'When the term of this master began, Unix time in milliseconds; null if there is none, or it runs release 0.8.0',
     }),
     self: z.string().meta({ description: 'Member id of the instance that answered' }),
     commitIndex: count.meta({ description: 'Index of the last log entry known to be stored by a majority' }),

@@ -42,6 +42,7 @@ export const TableRowsSchema = z
       description: 'In the order of the primary key. All values are text, because IDs have up to 62 bits',
     }),
     next: z.string().nullable().meta({ description: 'Pass it as `after` for the next page; null on the last' }),
+    total: count.nullable().meta({ description: 'The matching rows; null if there are more than 100,000' }),
     appliedIndex: count.meta({ description: 'The last log entry in the file' }),
     ageMs: count.meta({ description: 'For how long the file has lacked committed changes; 0 if it is current' }),
   })

@@ -36,6 +36,8 @@ export interface Tracker {
   readonly isPrivate: boolean;
   /** The users of a private tracker, and their totals. */
   readonly users: PrivateApi;
+  /** When the master's term began, in Unix milliseconds; null if there is no master, or it has not said so. */
+  readonly masterSince: number | null;
   status(): ClusterStatus;
   /**
    * Calls the listener when the role, the term, the master or the members change, and several times a second with the latest
@@ -130,7 +132,9 @@ export interface InstanceSettings extends Omit<Configuration, 'keys' | 'https'> 
 /** Counters only grow; gauges are current values. */
 export interface TrackerMetrics {
   readonly counters: Readonly<Record<CounterName, number>>;
+  /** Includes swarms whose last peer has left, until they are forgotten. */
   readonly swarms: number;
+  readonly contentsWithPeers: number;
   readonly peers: number;
   readonly seeders: number;
   /** The WebSockets of this instance, and their peers. `peers` does not include them. */

@@ -102,6 +102,7 @@ export class MemoryTracker implements Tracker {
   readonly #lists: Record<AdmissionList, Set<string>> = { allow: new Set(), deny: new Set() };
   /** The other members of the cluster. */
   others: MemberStatus[] = [];
+  masterSince: number | null = Date.now();
   /** What the API has passed to `shareRules` and `allowNames`. */
   rules = this.settings.member.rules;
   namers: readonly string[] = [];
@@ -273,7 +274,7 @@ export class MemoryTracker implements Tracker {
   }
 
   async rows() {
-    return { columns: [], rows: [], next: null, appliedIndex: 0n, ageMs: 0 };
+    return { columns: [], rows: [], next: null, total: 0, appliedIndex: 0n, ageMs: 0 };
   }
 
   metrics(): TrackerMetrics {
@@ -281,6 +282,7 @@ export class MemoryTracker implements Tracker {
     return {
       counters: { ...this.counters },
       swarms: this.#contents.size,
+      contentsWithPeers: this.#contents.size,
       peers: peers.length,
       seeders: peers.filter((peer) => peer.left === 0).length,
       websockets: 0,

@@ -215,7 +215,8 @@ const LATENCIES: readonly { name: string; help: string; counts: (metrics: Tracke
 ];
 
 const GAUGES: readonly { name: string; help: string; value: (metrics: TrackerMetrics) => number }[] = [
-  { name: 'swarms', help: 'contents that have peers', value: (m) => m.swarms },
+  { name: 'swarms', help: 'swarms in memory, including those whose last peer has left', value: (m) => m.swarms },
+  { name: 'contents_with_peers', help: 'contents that have peers', value: (m) => m.contentsWithPeers },
   { name: 'peers', help: 'all peers, including seeders', value: (m) => m.peers },
   { name: 'seeders', help: 'peers with the complete content', value: (m) => m.seeders },
   { name: 'websockets', help: 'open WebSockets at this instance', value: (m) => m.websockets },

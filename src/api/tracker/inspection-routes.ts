@@ -9,6 +9,29 @@ const TABLES = [
   { table: 'CONTENTS', operationId: 'listContentsRows', cursor: /^[0-9a-f]{40}:\d{1,19}$/ },
 ] as const;
 
+const FILTER = {
+  sha1: z
+    .string()
+    .regex(/^[0-9a-f]{1,40}$/i, { error: 'must be an info hash or its beginning' })
+    .toLowerCase()
+    .optional()
+    .meta({ description: 'Only the rows of the contents whose info hash begins with this, or of their peers' }),
+  id: z
+    .string()
+    .regex(/^\d{1,19}$/, { error: 'must be an id from PEER_INFO' })
+    .optional()
+    .meta({ description: 'Only the rows of the peer with this id' }),
+  host: z
+    .union([z.ipv4(), z.ipv6()], { error: 'must be an IP address' })
+    .optional()
+    .meta({ description: 'Only the rows of the peers with this address, as PEER_INFO has it' }),
+  port: z.coerce
+    .number({ error: 'must be a port' })
+    .int({ error: 'must be a port' })
+    .optional()
+    .meta({ description: 'Only the rows of the peers with this port' }),
+};
+
 /** The read-only routes behind the picture of the cluster and the page Tables. */
 export function inspectionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
   return async (app) => {
@@ -48,7 +71,7 @@ export function inspectionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
           operationId,
           tags: ['contents'],
           summary: `List the rows of ${table} in this instance's SQLite file`,
-          querystring: PageQuerySchema.extend({ after: after.optional() }),
+          querystring: PageQuerySchema.extend({ after: after.optional(), ...FILTER }),
           response: { 200: TableRowsSchema, 400: ErrorSchema, 503: ErrorSchema },
         },
         handler: async ({ query }) => {

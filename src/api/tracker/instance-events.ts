@@ -70,7 +70,7 @@ export class InstanceEvents {
   }
 
   #json(status: ClusterStatus): Cluster {
-    const cluster = clusterJson(this.#members.complete(status, Date.now()), this.#members.masterSince);
+    const cluster = clusterJson(this.#members.complete(status, Date.now()), this.#tracker.masterSince);
     const https = this.#https?.describe();
     const announceUrls = announceUrlsOf(cluster.members, this.#tracker.isPrivate);
     return { ...cluster, announceUrls, joinCommand: joinCommandOf(this.#tracker), ...(https && { https }) };

@@ -15,15 +15,3 @@ test('keeps the last keepalive time of a member that has been silent for long', 
   const [, shown] = known.complete(tracker.status(), START + 70_000).members;
   assert.equal(shown.lastKeepaliveMs, 70_050);
 });
-
-test('knows since when there has been this master in this term', () => {
-  const known = new KnownMembers();
-  const status = new MemoryTracker().status();
-  known.update(status, START);
-  known.update(status, START + 1);
-  assert.equal(known.masterSince, START);
-  known.update({ ...status, term: 2n }, START + 2);
-  assert.equal(known.masterSince, START + 2);
-  known.update({ ...status, master: undefined }, START + 3);
-  assert.equal(known.masterSince, null);
-});

@@ -72,7 +72,7 @@ export class Samples {
       peers: metrics.peers,
       seeders: metrics.seeders,
       leechers: metrics.peers - metrics.seeders,
-      contents: metrics.swarms,
+      contents: metrics.contentsWithPeers,
       cpu: (cpuMicroseconds - last.cpuMicroseconds) / 1e6 / seconds,
       threads: Object.fromEntries(Object.entries(threads).map(([name, used]) => [name, loadOf(name, used)])),
       rssBytes: this.#sources.rssBytes(),

@@ -8,6 +8,7 @@ import type { WildcardWatch } from '../../net/wildcard-hosts.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { Logger } from '../../runtime/logger.ts';
 import { levelProblem } from '../answering/users/required-level.ts';
+import { dateOf, type TermStart } from '../base/calendar.ts';
 import type { Configuration, SourceLimits } from '../base/configuration.ts';
 import type { HandedConnection, WebSocketRequest } from '../base/connections.ts';
 import type { Content } from '../base/content.ts';
@@ -15,6 +16,7 @@ import type { ContentsPage } from '../base/content-queries.ts';
 import {
   type Counters,
   GAUGE_CLUSTER_TIME_MS,
+  GAUGE_CONTENTS_WITH_PEERS,
   GAUGE_PEERS,
   GAUGE_PRIVATE,
   GAUGE_SEEDERS,
@@ -153,6 +155,17 @@ export class TrackerInstance implements Tracker {
     },
   };
 
+  get masterSince(): number | null {
+    const { master, term } = this.#parts.client.status;
+    const latest = this.#termStarts.at(-1);
+    return master !== undefined && latest?.term === Number(term) ? latest.unixMs : null;
+  }
+
+  get #termStarts(): readonly TermStart[] {
+    const { serve, client } = this.#parts;
+    return serve.calendar && serve.calendar.clusterId === client.status.clusterId ? serve.calendar.starts : [];
+  }
+
   status(): ClusterStatus {
     return this.#withOwn(this.#parts.client.status);
   }
@@ -207,6 +220,7 @@ export class TrackerInstance implements Tracker {
     return {
       counters: readCounters(counters),
       swarms: counters[GAUGE_SWARMS],
+      contentsWithPeers: counters[GAUGE_CONTENTS_WITH_PEERS],
       peers: counters[GAUGE_PEERS],
       seeders: counters[GAUGE_SEEDERS],
       websockets: this.#webSockets.sockets,
@@ -343,7 +357,9 @@ export class TrackerInstance implements Tracker {
   }
 
   #unixTimeMs(clusterSeconds: number): number {
-    return Date.now() - (this.#parts.counters[GAUGE_CLUSTER_TIME_MS] - clusterSeconds * 1000);
+    const ageMs = this.#parts.counters[GAUGE_CLUSTER_TIME_MS] - clusterSeconds * 1000;
+    // A master of release 0.8.0 keeps no calendar.
+    return dateOf(this.#termStarts, clusterSeconds) ?? Date.now() - ageMs;
   }
 
   close(): Promise<void> {

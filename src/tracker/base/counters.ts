@@ -21,12 +21,13 @@ export const GAUGE_CLUSTER_TIME_MS = NAMES.length + 3;
 export const GAUGE_SERVE_CPU_SECONDS = NAMES.length + 4;
 /** 1 if the cluster is private. */
 export const GAUGE_PRIVATE = NAMES.length + 5;
+export const GAUGE_CONTENTS_WITH_PEERS = NAMES.length + 6;
 
 /**
  * The histograms follow the gauges, with LATENCY_BUCKETS each. They measure the time from a UDP announce to its reply, from a
  * proposal until it is applied, and from an HTTP announce to its reply.
  */
-export const LATENCY_ANSWER = NAMES.length + 6;
+export const LATENCY_ANSWER = NAMES.length + 7;
 export const LATENCY_COMMIT = LATENCY_ANSWER + LATENCY_BUCKETS;
 export const LATENCY_HTTP = LATENCY_COMMIT + LATENCY_BUCKETS;
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
+import { versionSwarmOf } from '../../bittorrent/version-swarm.ts';
 import { RECORD_BYTES } from './swarm-record.ts';
 import { SwarmTable, TableFullError } from './swarm-table.ts';
 
@@ -76,10 +78,22 @@ test('a table matches a simple model after any sequence of operations', () => {
         }
       }
       assertEqual(table, model);
+      assert.equal(table.contentsWithPeers, [...model.values()].filter(({ peers }) => peers.size > 0).length);
       assert.equal(table.stateHash, rebuilt(model).stateHash, 'the hash depends on the order of changes');
     }),
     { numRuns: 150 },
   );
+});
+
+test('the swarms in which our peers only meet do not count as contents', () => {
+  const table = new SwarmTable(LIMITS);
+  const swarms = [MACHINES_SWARM, versionSwarmOf('a'.repeat(64)), 'a'.repeat(40)].map((sha1) =>
+    table.open(new Int32Array(Uint8Array.from(Buffer.from(sha1, 'hex')).buffer), 0, 1),
+  );
+  for (const swarm of swarms) table.announce(swarm, table.peers4, addressOf(1, false), 0, true, false, 1);
+  assert.equal(table.contentsWithPeers, 1);
+  for (const swarm of swarms) table.remove(swarm, table.peers4, addressOf(1, false), 0, 1, 1);
+  assert.equal(table.contentsWithPeers, 0);
 });
 
 test('the state hash differs if a seeder, a time, a count or a name differs', () => {

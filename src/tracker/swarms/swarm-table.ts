@@ -1,3 +1,5 @@
+import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
+import { VERSION_SWARM_END } from '../../bittorrent/version-swarm.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { whole } from './growing-array.ts';
@@ -22,6 +24,8 @@ export class SwarmTable {
   readonly peersHash = new StateHash();
   /** Also covers when the peers were last seen, as in releases up to 0.7.0. It means nothing after `PeerStore.renew`. */
   readonly timedPeersHash = new StateHash();
+  /** The swarms that have peers, except those in which our peers only meet. */
+  contentsWithPeers = 0;
   /** The records of the swarms (see swarm-record.ts). */
   #records: Int32Array;
 
@@ -81,6 +85,7 @@ export class SwarmTable {
   /** Empties the table. Keeps the memory for later entries. */
   clear(): void {
     this.swarms.clear();
+    this.contentsWithPeers = 0;
     this.peers4.clear();
     this.peers6.clear();
     this.swarmsHash.clear();
@@ -133,7 +138,9 @@ export class SwarmTable {
     const wasSeeder = slot >= 0 && store.isSeeder(swarm, slot);
     if (completed && seeder && !wasSeeder) this.setCompleted(swarm, this.completedOf(swarm) + 1);
     if (slot < 0) {
+      const wasEmpty = this.isEmpty(swarm);
       if (!store.add(swarm, words, at, seeder, seen)) throw new TableFullError('peers');
+      if (wasEmpty && this.#hasContent(swarm)) this.contentsWithPeers++;
       this.#togglePeer(swarm, store, words, at, seeder, seen, 1);
       return;
     }
@@ -160,7 +167,9 @@ export class SwarmTable {
     if (seen > cutoff) return;
     this.#togglePeer(swarm, store, words, at, store.isSeeder(swarm, slot), seen, -1);
     store.remove(swarm, slot);
-    if (this.isEmpty(swarm)) this.#records[swarm * RECORD_WORDS + EMPTY_SINCE] = now;
+    if (!this.isEmpty(swarm)) return;
+    this.#records[swarm * RECORD_WORDS + EMPTY_SINCE] = now;
+    if (this.#hasContent(swarm)) this.contentsWithPeers--;
   }
 
   isEmpty(swarm: number): boolean {
@@ -187,6 +196,11 @@ export class SwarmTable {
     this.#toggleSwarm(swarm, -1);
     this.#records[swarm * RECORD_WORDS + NAME_TAG] = tag;
     this.#toggleSwarm(swarm, 1);
+  }
+
+  #hasContent(swarm: number): boolean {
+    const end = swarm * RECORD_WORDS + HASH_WORDS;
+    return !endsWith(this.#records, end, MACHINES_WORDS) && !endsWith(this.#records, end, VERSION_END_WORDS);
   }
 
   /** Adds (sign 1) or removes (-1) a peer's digest in the hashes. */
@@ -220,6 +234,9 @@ export interface SwarmTableLimits {
 }
 
 const NEVER = 0x7fff_ffff;
+
+const MACHINES_WORDS = wordsOf(MACHINES_SWARM);
+const VERSION_END_WORDS = wordsOf(VERSION_SWARM_END);
 
 /** Maximum size of a table. The master enforces it, so that no replica runs out of room while applying the log. */
 export const DEFAULT_LIMITS: SwarmTableLimits = { swarms: 12 << 20, peers4: 40 << 20, peers6: 12 << 20 };
@@ -262,4 +279,13 @@ function digestOfSwarm(records: Int32Array, swarm: number): number {
   let digest = DIGEST_SEED;
   for (let word = 0; word < HASH_WORDS; word++) digest = mix(digest, records[swarm * RECORD_WORDS + word]);
   return digest;
+}
+
+function wordsOf(hex: string): Int32Array {
+  return new Int32Array(Uint8Array.from(Buffer.from(hex, 'hex')).buffer);
+}
+
+function endsWith(records: Int32Array, end: number, words: Int32Array): boolean {
+  for (let word = 0; word < words.length; word++) if (records[end - words.length + word] !== words[word]) return false;
+  return true;
 }

@@ -36,6 +36,9 @@ export const KIND_RENEWALS = 10;
 /** Between any two instances, see threads/inspection/last-seen-survey.ts. */
 export const KIND_LAST_SEEN_QUESTION = 11;
 export const KIND_LAST_SEEN_ANSWER = 12;
+/** Between the master and its slaves, see threads/inspection/calendar-keeper.ts. */
+export const KIND_CALENDAR_QUESTION = 13;
+export const KIND_CALENDAR = 14;
 
 /** A request that is not a datagram. */
 export type ForwardedRequest = HttpRequest | AdminRequest;

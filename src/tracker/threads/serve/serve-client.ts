@@ -8,6 +8,7 @@ import { STALL_TURN_MS, StallWatch } from '../../../runtime/threads/stall-watch.
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ThrownError } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
+import type { Calendar } from '../../base/calendar.ts';
 import {
   type HandedConnection,
   MAX_EARLY_CONNECTIONS,
@@ -30,6 +31,7 @@ export class ServeError extends CodedError {
 export class ServeClient {
   /** The last reported state hash, and the log index it belongs to. */
   state: { readonly index: bigint; readonly hash: string } = { index: 0n, hash: '' };
+  calendar: Calendar | undefined;
   port = 0;
   /** For the calls that need nothing of this class. */
   readonly thread: ThreadCalls<ServeCalls, ServeNotice>;
@@ -126,6 +128,7 @@ export class ServeClient {
 
   #receive(notice: ServeNotice): void {
     if (notice.type === 'state') this.state = notice;
+    else if (notice.type === 'calendar') this.calendar = notice.calendar;
     else if (notice.type === 'loaded') this.#loaded.resolve();
     else if (notice.type === 'is-waiting') void this.#confirm(notice.client);
     else if (notice.type === 'secure-connection') void this.#handOverSecure(notice.connection);

@@ -1,6 +1,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { Certificate } from '../../../net/tls/certificate.ts';
 import type { OpenFailure } from '../../../net/udp/socket-set.ts';
+import type { Calendar } from '../../base/calendar.ts';
 import type { Configuration, SourceLimits } from '../../base/configuration.ts';
 import type { HandedConnection, SecureConnection } from '../../base/connections.ts';
 import type { Counters } from '../../base/counters.ts';
@@ -64,5 +65,6 @@ export type ServeNotice =
   | { readonly type: 'secure-connection'; readonly connection: SecureConnection }
   /** Asks whether a `RemoteConnection` is still connected. */
   | { readonly type: 'is-waiting'; readonly client: number }
+  | { readonly type: 'calendar'; readonly calendar: Calendar }
   /** Sent from time to time after a change. */
   | { readonly type: 'state'; readonly index: bigint; readonly hash: string };

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { workerData } from 'node:worker_threads';
 import { LogClient } from '../../../cluster/engine/log-client.ts';
@@ -12,6 +13,7 @@ import { MasterDuties } from '../../answering/master-duties.ts';
 import {
   COUNTER,
   GAUGE_CLUSTER_TIME_MS,
+  GAUGE_CONTENTS_WITH_PEERS,
   GAUGE_PEERS,
   GAUGE_PRIVATE,
   GAUGE_SEEDERS,
@@ -31,6 +33,7 @@ import { IdleMemory } from '../../state/idle-memory.ts';
 import { TrackerState } from '../../state/tracker-state.ts';
 import { ActivitySurvey, ownActivity } from '../inspection/activity-survey.ts';
 import { compareWithMembers } from '../inspection/agreement.ts';
+import { CalendarKeeper } from '../inspection/calendar-keeper.ts';
 import { LastSeenSurvey } from '../inspection/last-seen-survey.ts';
 import { becomePrivate } from './become-private.ts';
 import { type EntranceParts, type Entrances, openEntrances } from './entrances.ts';
@@ -113,12 +116,20 @@ function startAnswering(loaded: Loaded) {
   const askForPrivacy = becomePrivate(state.users, (request) => service.admin.ask(request), logger);
   const survey = new ActivitySurvey(log, () => ownActivity(counters, log));
   const lastSeen = new LastSeenSurvey(log, state);
+  const calendar = new CalendarKeeper({
+    log,
+    clock: state.clock,
+    folder: dirname(options.tables),
+    logger,
+    onChange: (changed) => notify<ServeNotice>({ type: 'calendar', calendar: changed }),
+  });
   const replica = new Replica({ log, state, applied, lag }, () => {
+    calendar.turn();
     duties.giveSecret();
     service.answerHeld();
   });
   log.subscribe(applied.value, replica, { inGroups: 'as-slave' });
-  return { ...loaded, tables, service, duties, askForPrivacy, survey, lastSeen, memoryWatch, replica };
+  return { ...loaded, tables, service, duties, askForPrivacy, survey, lastSeen, calendar, memoryWatch, replica };
 }
 
 /** Begins the turns, and answers the main thread until that ends this one. */
@@ -153,6 +164,7 @@ function serve(parts: Running): void {
 function turn(parts: Running): void {
   parts.replica.turn();
   parts.memoryWatch.turn();
+  parts.calendar.turn();
   parts.duties.turn();
   parts.service.turn();
   parts.httpsThreads?.turn();
@@ -178,6 +190,7 @@ function publish({ options: { counters }, service, state, sockets, replica }: Ru
   counters[COUNTER.udpUnsent] = sockets.unsent;
   counters[COUNTER.udpDroppedByKernel] += sockets.takeKernelDrops();
   counters[GAUGE_SWARMS] = state.table.swarms.size;
+  counters[GAUGE_CONTENTS_WITH_PEERS] = state.table.contentsWithPeers;
   counters[GAUGE_PEERS] = state.table.peers;
   counters[GAUGE_SEEDERS] = state.table.seeders;
   counters[GAUGE_CLUSTER_TIME_MS] = state.clock.now();

@@ -7,6 +7,7 @@ import { finished, pipeline } from 'node:stream/promises';
 import { newFileProblem } from '../../runtime/files/file-problem.ts';
 import { PRIVATE_FILE } from '../../runtime/files/private-files.ts';
 import { renamePatiently } from '../../runtime/files/rename-patiently.ts';
+import { syncFolderAsync } from '../../runtime/files/sync-to-disk.ts';
 import { CommandError } from '../command-error.ts';
 
 /** Errors of file systems without hard links. On Windows, it is EISDIR. */
@@ -53,6 +54,7 @@ export async function writeNewFile(
       if (existsSync(path)) throw existing(path);
       await renamePatiently(part, path);
     });
+    await syncFolderAsync(dirname(path));
   } catch (error) {
     const { syscall = '', path: place } = error as NodeJS.ErrnoException;
     // Other errors are about the content.

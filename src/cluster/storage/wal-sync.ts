@@ -1,4 +1,5 @@
 import { closeSync, fdatasyncSync, openSync } from 'node:fs';
+import { walOf } from '../../runtime/files/wal-file.ts';
 
 /**
  * Syncs the WAL of a database whose connection has `synchronous = NORMAL`. After `sync`, its commits are as durable as with FULL.
@@ -14,7 +15,7 @@ export class WalSync {
    *   made a commit with FULL, which syncs the WAL's name in its folder
    */
   constructor(path: string) {
-    this.#descriptor = openSync(`${path}-wal`, 'r+');
+    this.#descriptor = openSync(walOf(path), 'r+');
   }
 
   sync(): void {

@@ -1,5 +1,6 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { storageError } from '../../runtime/files/sqlite-file.ts';
+import { rewriteWal } from '../../runtime/files/wal-file.ts';
 import { PEER_FORMAT } from './database-format.ts';
 
 type SqlValue = string | number | Uint8Array | null;
@@ -10,6 +11,8 @@ export class Statements {
   readonly #db: DatabaseSync;
   readonly #onWrite: () => void;
   readonly #prepared = new Map<string, StatementSync>();
+  /** True after an error of the disk, until the WAL has been written again. */
+  #mayLackPages = false;
 
   /** @param onWrite is called before each `run` */
   constructor(path: string, db: DatabaseSync, onWrite: () => void) {
@@ -26,6 +29,7 @@ export class Statements {
   /** Like `transaction`, but passes on the errors of `act` as they are. */
   atomically<Result>(act: () => Result): Result {
     if (this.isInTransaction) return act();
+    this.#repairWal();
     this.#exec('BEGIN IMMEDIATE');
     try {
       const result = act();
@@ -56,6 +60,7 @@ export class Statements {
 
   run(sql: string, ...values: SqlValue[]): void {
     this.#onWrite();
+    this.#repairWal();
     this.guard(() => this.#prepare(sql).run(...values));
   }
 
@@ -63,8 +68,17 @@ export class Statements {
     try {
       return act();
     } catch (error) {
-      throw storageError(this.#path, PEER_FORMAT.what, error);
+      const problem = storageError(this.#path, PEER_FORMAT.what, error);
+      this.#mayLackPages ||= problem.code === 'STORAGE_FAILED' || problem.code === 'DISK_FULL';
+      throw problem;
     }
+  }
+
+  /** A peer keeps running after a failed sync, which may also have lost earlier changes that had no sync of their own. */
+  #repairWal(): void {
+    if (!this.#mayLackPages || this.isInTransaction) return;
+    this.guard(() => rewriteWal(this.#db, this.#path));
+    this.#mayLackPages = false;
   }
 
   #exec(sql: string): void {

@@ -1,4 +1,4 @@
-import { accessSync, closeSync, constants, existsSync, openSync, readSync } from 'node:fs';
+import { accessSync, closeSync, constants, existsSync, openSync, readSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { CodedError } from '../coded-error.ts';
@@ -6,6 +6,7 @@ import { systemReason } from './file-problem.ts';
 import { makeFolder } from './make-folder.ts';
 import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from './private-files.ts';
 import { refusesLocks } from './refused-locks.ts';
+import { rewriteWal } from './wal-file.ts';
 
 // Creates and opens the SQLite files of this program. A file of any other kind is recognized and refused.
 
@@ -50,7 +51,7 @@ export class StorageError extends CodedError<StorageCode> {
 /**
  * Opens `path` for writing, and creates the file and its folder if they do not exist. Other users can read neither.
  * Upgrades a file of an earlier release in one transaction and does not touch one of a later release. The journal is a
- * WAL.
+ * WAL. Whatever an earlier run has left in it is on the disk afterwards.
  * @throws {StorageError}
  */
 export function openSqliteFile(path: string, format: SqliteFormat): DatabaseSync {
@@ -66,10 +67,13 @@ export function openSqliteFile(path: string, format: SqliteFormat): DatabaseSync
     db = new DatabaseSync(path);
     db.exec(SYNC_THROUGH_CACHE);
     db.exec(format.pragmas);
-    if (isEmpty(db)) create(db, path, format);
-    if (fileVersion(db, path, format) < newestVersion(format)) migrate(db, path, format);
+    const isNew = isEmpty(db);
+    if (isNew) create(db, path, format);
+    const version = fileVersion(db, path, format);
+    if (!isNew) syncEarlierRun(db, path);
+    if (version < newestVersion(format)) migrate(db, path, format);
     db.exec('PRAGMA journal_mode = WAL');
-    for (const suffix of FILES_OF_DATABASE) makePrivate(path + suffix);
+    for (const suffix of FILES_OF_DATABASE) makePrivate(realpathSync(path) + suffix);
     return db;
   } catch (error) {
     closeQuietly(db);
@@ -156,6 +160,23 @@ export function closeQuietly(db: DatabaseSync | undefined): void {
 }
 
 /**
+ * Closes a connection whose checkpoint has failed, and keeps its WAL. Otherwise SQLite would try another checkpoint, believe its
+ * sync, and delete the only copy of the lost pages.
+ */
+export function closeKeepingWal(db: DatabaseSync, path: string): void {
+  // Only the last connection makes that checkpoint, and one that is read-only cannot.
+  let last: DatabaseSync | undefined;
+  try {
+    last = new DatabaseSync(path, { readOnly: true });
+    readVersion(last);
+  } catch {
+    // A checkpoint cannot read the file either.
+  }
+  closeQuietly(db);
+  closeQuietly(last);
+}
+
+/**
  * On macOS, `fsync` leaves the data in the drive's cache, where a power cut loses it. Other systems ignore this
  * setting.
  */
@@ -238,6 +259,17 @@ function refuseOtherFiles(path: string, format: SqliteFormat): void {
     `${format.what} at ${path} is not a SQLite database: the file belongs to another program, or its first bytes are damaged; ` +
       'choose another data folder, or restore a copy',
   );
+}
+
+/** The earlier run may have ended with a failed sync. */
+function syncEarlierRun(db: DatabaseSync, path: string): void {
+  if (pragmaNumber(db, 'synchronous') === 0) return;
+  try {
+    rewriteWal(db, path);
+  } catch (error) {
+    // Another program is writing, and so the WAL is that program's work.
+    if (diagnose(error).code !== 'IN_USE') throw error;
+  }
 }
 
 function isEmpty(db: DatabaseSync): boolean {

@@ -10,11 +10,12 @@ import {
   readSync,
   renameSync,
   rmSync,
+  statfsSync,
   truncateSync,
   writeSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, type TestContext } from 'node:test';
 
 // Real faults for tests of all code that stores files: full or read-only disks and damaged bytes.
@@ -69,8 +70,11 @@ export function smallDisk(t: TestContext, size: string): SmallDisk | undefined {
 
 export interface FreezableDisk {
   readonly folder: string;
-  /** Drops all writes that were not synced, as a power cut does, and mounts the file system again. No file may be open. */
-  losePower(): void;
+  /**
+   * Drops all writes that were not synced, as a power cut does, and mounts the file system again.
+   * @param closeFiles is called once the power has gone. No file may be open after that
+   */
+  losePower(closeFiles?: () => void): void;
   /** Returns the bytes that have reached the device, with those of the journal. */
   writtenBytes(): number;
   /**
@@ -83,8 +87,8 @@ export interface FreezableDisk {
 /**
  * Creates a real file system that can hang or lose power, for one test. If that is not possible, the test is skipped; with `CI=true` it fails.
  */
-export function freezableDisk(t: TestContext): FreezableDisk | undefined {
-  const place = mkdtempSync(join(tmpdir(), 'swarmkeeper-frozen-'));
+export function freezableDisk(t: TestContext, parent = tmpdir()): FreezableDisk | undefined {
+  const place = mkdtempSync(join(parent, 'swarmkeeper-frozen-'));
   const image = join(place, 'image');
   const folder = join(place, 'mounted');
   t.after(() => {
@@ -109,15 +113,51 @@ export function freezableDisk(t: TestContext): FreezableDisk | undefined {
   return {
     folder,
     freeze: () => freeze(folder),
-    losePower: () => losePower(image, folder),
+    losePower: (closeFiles) => losePower(image, folder, closeFiles),
     writtenBytes: () => writtenBytes(folder),
   };
 }
 
-function losePower(image: string, folder: string): void {
+export interface FailingDisk extends FreezableDisk {
+  /** Makes the device fail every write to a block that was never written, as a thin volume does when its pool is full. */
+  failWrites(): void;
+  repair(): void;
+  /** Writes everything that is in the cache. */
+  sync(): void;
+}
+
+/** Creates a real file system whose device can fail, for one test. It is skipped like `freezableDisk`. */
+export function failingDisk(t: TestContext): FailingDisk | undefined {
+  const pool = smallDisk(t, String(POOL_BYTES));
+  const disk = pool && freezableDisk(t, pool.folder);
+  if (!pool || !disk) return undefined;
+  const image = join(dirname(disk.folder), 'image');
+  // The file system itself must not fail, so all blocks get their room first. Trimming takes it back from the free ones.
+  const thinOut = () => {
+    execFileSync('fallocate', ['--length', String(FREEZABLE_BYTES), image]);
+    execFileSync('fstrim', [disk.folder]);
+  };
+  thinOut();
+  return {
+    ...disk,
+    sync: () => execFileSync('sync', ['--file-system', disk.folder]),
+    losePower(closeFiles) {
+      disk.losePower(closeFiles);
+      thinOut();
+    },
+    failWrites() {
+      const { bavail, bsize } = statfsSync(pool.folder);
+      pool.grow(String(POOL_BYTES - bavail * bsize));
+    },
+    repair: () => pool.grow(String(POOL_BYTES)),
+  };
+}
+
+function losePower(image: string, folder: string, closeFiles?: () => void): void {
   // EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: neither data nor the journal is written any more.
   const script = 'import fcntl, os, struct, sys; fcntl.ioctl(os.open(sys.argv[1], 0), 0x8004587d, struct.pack("I", 2))';
   execFileSync('python3', ['-c', script, folder]);
+  closeFiles?.();
   execFileSync('umount', [folder]);
   // A mount namespace of another test may still hold the dead file system, and the same image would lead back to it.
   execFileSync('cp', ['--sparse=always', image, `${image}.new`]);
@@ -151,6 +191,8 @@ async function freeze(folder: string): Promise<AsyncDisposable> {
 }
 
 const FREEZABLE_BYTES = 128 << 20;
+/** A power cut copies the image. */
+const POOL_BYTES = 3 * FREEZABLE_BYTES;
 
 const PAGE_BYTES = 4096;
 

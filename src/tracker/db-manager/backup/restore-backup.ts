@@ -1,14 +1,15 @@
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { foundAlone } from '../../../cluster/raft/found-alone.ts';
 import { LOG_FILE } from '../../../cluster/storage/log-store.ts';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { unpackFile } from '../../../runtime/files/packed-file.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { renamePatiently } from '../../../runtime/files/rename-patiently.ts';
-import { openSqliteFile } from '../../../runtime/files/sqlite-file.ts';
+import { openSqliteFile, storageError } from '../../../runtime/files/sqlite-file.ts';
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
+import { walBytes } from '../../../runtime/files/wal-file.ts';
 import { TrackerDatabase } from '../tables/database.ts';
 import { TABLES_FILE, TABLES_FORMAT } from '../tables/schema.ts';
 import { readMeta } from '../tables/table-loader.ts';
@@ -42,11 +43,13 @@ export async function restoreBackup(path: string, { folder, cluster }: RestoreOp
     await unpackFile(path, (await stat(path)).size, copy, headBytes);
     restoreTables(join(building, TABLES_FILE), copy, header);
     foundAlone(building, cluster ?? header.cluster, header.appliedIndex, header.clusterId);
+    for (const name of FILES) requireCheckpoint(join(building, name));
     if (header.closed) writeFileSync(join(folder, CLOSED_MARK), '', { mode: PRIVATE_FILE });
     // In this order, an interruption leaves a folder that an instance refuses. It never starts with only a part of the data.
     for (const name of FILES) await renamePatiently(join(building, name), join(folder, name));
     rmSync(building, { recursive: true });
     syncFolder(folder);
+    if (isNew) syncFolder(dirname(folder));
     return { ...header, cluster: cluster ?? header.cluster };
   } catch (error) {
     undo(folder, isNew);
@@ -103,6 +106,7 @@ function restoreTables(path: string, copy: string, { appliedIndex, createdAt }: 
   try {
     tables.restore(BigInt(appliedIndex), copy);
     tables.check();
+    tables.checkpoint();
   } finally {
     tables.close();
   }
@@ -119,6 +123,11 @@ function restoreTables(path: string, copy: string, { appliedIndex, createdAt }: 
   } finally {
     db.close();
   }
+}
+
+/** Closing a database moves its WAL into the file. If that fails, SQLite only leaves the WAL behind. */
+function requireCheckpoint(path: string): void {
+  if (walBytes(path) > 0) throw storageError(path, 'the restored data', new Error('the disk did not store it'));
 }
 
 function explained(error: unknown, path: string, { program }: BackupHeader): unknown {

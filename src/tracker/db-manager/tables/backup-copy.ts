@@ -11,7 +11,7 @@ export function removeSecret(copy: string): void {
   try {
     db = new DatabaseSync(copy);
     // Also overwrites the bytes that become free.
-    db.exec('PRAGMA secure_delete = ON; PRAGMA synchronous = OFF; UPDATE META SET secret = NULL');
+    db.exec('PRAGMA secure_delete = ON; UPDATE META SET secret = NULL');
   } catch (error) {
     // Windows cannot remove a database that is open.
     closeQuietly(db);

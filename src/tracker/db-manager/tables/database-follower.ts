@@ -153,9 +153,12 @@ export class DatabaseFollower {
     if (!this.#stopped) await new Promise((resolve) => this.flush(this.#delivered, resolve));
     if (this.#stopped) throw new Error('the tables do not follow the log any more');
     requireSpace(this.#db.path, path, purpose);
-    const index = this.#db.snapshot(path, this.#log.featureLevel());
-    this.#checkpoints.make();
-    return index;
+    try {
+      return this.#db.snapshot(path, this.#log.featureLevel());
+    } finally {
+      // This reports the checkpoint of the copy, also if it has failed.
+      this.#checkpoints.make();
+    }
   }
 
   /** Has large tables written sooner, because the pages show them as they are. */

@@ -1,12 +1,14 @@
-import { closeSync, openSync, statSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import {
+  closeKeepingWal,
   closeQuietly,
   corruption,
   openSqliteFile,
   StorageError,
   storageError,
 } from '../../../runtime/files/sqlite-file.ts';
+import { walBytes } from '../../../runtime/files/wal-file.ts';
 import { NEWEST_LEVEL } from '../../base/feature-levels.ts';
 import { BatchError, OP_CONTENT } from '../../base/log/operations.ts';
 import { prepareWithBigInts, type Statement } from '../sql/statement.ts';
@@ -45,6 +47,7 @@ export class TrackerDatabase {
    */
   #descriptor: number | undefined;
   #hasFeeds = false;
+  #checkpointFailure: StorageError | undefined;
   #closed = false;
 
   /**
@@ -140,7 +143,7 @@ export class TrackerDatabase {
 
   /** Size of the WAL in bytes. */
   get walBytes(): number {
-    return statSync(`${this.path}-wal`, { throwIfNoEntry: false })?.size ?? 0;
+    return walBytes(this.path);
   }
 
   /**
@@ -202,7 +205,8 @@ export class TrackerDatabase {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
-    closeQuietly(this.#db);
+    if (this.#checkpointFailure) closeKeepingWal(this.#db, this.path);
+    else closeQuietly(this.#db);
     if (this.#descriptor !== undefined) closeSync(this.#descriptor);
   }
 
@@ -213,6 +217,8 @@ export class TrackerDatabase {
 
   /** @param mode `FULL` waits for readers of an older state */
   #checkpoint(mode: 'PASSIVE' | 'FULL' | 'TRUNCATE'): boolean {
+    // A second sync would succeed without writing the pages that the first one lost.
+    if (this.#checkpointFailure) throw this.#checkpointFailure;
     try {
       if (mode === 'FULL') this.#db.exec(`PRAGMA busy_timeout = ${READER_WAIT_MS}`);
       const row = this.#db.prepare(`PRAGMA wal_checkpoint(${mode})`).get() as Record<
@@ -224,7 +230,8 @@ export class TrackerDatabase {
       if (complete) this.#durableIndex = this.#appliedIndex;
       return complete;
     } catch (error) {
-      throw storageError(this.path, TABLES_FORMAT.what, error);
+      this.#checkpointFailure = storageError(this.path, TABLES_FORMAT.what, error);
+      throw this.#checkpointFailure;
     }
   }
 

@@ -1,6 +1,7 @@
 import { statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { StorageError, storageError } from '../../../runtime/files/sqlite-file.ts';
+import { walBytes } from '../../../runtime/files/wal-file.ts';
 
 /**
  * Copies of the tables that an instance makes while it runs. `leavesBytes` is the room that a copy leaves for the log, because an instance
@@ -29,7 +30,7 @@ const COPIES = {
 export function requireSpace(tables: string, copy: string, purpose: keyof typeof COPIES): void {
   const { what, times, leavesBytes, advice } = COPIES[purpose];
   const free = freeBytes(copy, what);
-  const size = statSync(tables).size + (statSync(`${tables}-wal`, { throwIfNoEntry: false })?.size ?? 0);
+  const size = statSync(tables).size + walBytes(tables);
   const needed = times * size + leavesBytes;
   if (free >= needed) return;
   const mib = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)} MiB`;

@@ -1,4 +1,4 @@
-import { closeSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, fdatasyncSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { PRIVATE_FILE } from '../../../runtime/files/private-files.ts';
@@ -33,8 +33,8 @@ export function copyTables(from: number, to: string, featureLevel: number): void
     copyBytes(from, to);
     const copy = new DatabaseSync(to);
     try {
-      // With a WAL, even reading the copy would create files. Syncing is unnecessary, since the receiver checks every byte.
-      copy.exec('PRAGMA synchronous = OFF; PRAGMA journal_mode = DELETE');
+      // With a WAL, even reading the copy would create files.
+      copy.exec('PRAGMA journal_mode = DELETE');
       undoMigrations(copy, featureLevel);
     } finally {
       closeQuietly(copy);
@@ -51,10 +51,12 @@ function copyBytes(from: number, to: string): void {
   try {
     for (let position = 0; ; ) {
       const length = readSync(from, buffer, 0, buffer.length, position);
-      if (length === 0) return;
+      if (length === 0) break;
       writeFileSync(target, buffer.subarray(0, length));
       position += length;
     }
+    // Only a sync reports a failed write. The checksum would not: it covers whatever is read back from this file.
+    fdatasyncSync(target);
   } finally {
     closeSync(target);
   }

@@ -1,0 +1,162 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { existsSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { LogStore } from '../../src/cluster/storage/log-store.ts';
+import { PeerDatabase } from '../../src/peer/store/database.ts';
+import { failingDisk, temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { TrackerDatabase } from '../../src/tracker/db-manager/tables/database.ts';
+import { announces, dump } from '../../src/tracker/db-manager/tables/testing/test-tables.ts';
+import { AnnounceLoad } from '../harness/announce-load.ts';
+import { startCluster } from '../harness/start-cluster.ts';
+import { runSwarmkeeper, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { TrackerApi } from '../harness/tracker-api.ts';
+
+// After a failed sync, Linux keeps the lost pages in its cache. Only a later power cut shows whether a program has built on them.
+
+const DISK_ERROR = /disk|space/;
+const ROWS = 2_000;
+
+describe('a failed sync, a restart and a power cut', () => {
+  for (const instances of [1, 3]) {
+    test(`lose no acknowledged announce (${instances} instances)`, async (t) => {
+      const disk = failingDisk(t);
+      if (!disk) return;
+      const load = new AnnounceLoad();
+      await using cluster = await startCluster({ instances, dataDir: disk.folder, electionTimeoutMs: 1_000 });
+      const killAll = () => Promise.all(cluster.living.map((instance) => instance.stop('SIGKILL')));
+      const restartAll = async () => {
+        await Promise.all(cluster.instances.map((_, i) => cluster.restart(i)));
+        await cluster.master();
+        await cluster.agree();
+        for (const instance of cluster.instances) await load.verify(new TrackerApi(instance));
+      };
+      {
+        await using _running = await load.start(await cluster.master());
+        await load.acknowledges(200);
+      }
+      await cluster.agree();
+      disk.failWrites();
+      // The next write would repair the last page of a lost one, so this change takes several.
+      const hashes = Array.from({ length: 1_000 }, () => randomBytes(20));
+      const changing = new TrackerApi(await cluster.master()).addToList('deny', ...hashes).catch(() => {});
+      await waitFor('a majority to stop', () => cluster.living.length < instances / 2);
+      await killAll();
+      await changing;
+      disk.repair();
+      await restartAll();
+      {
+        await using _running = await load.start(await cluster.master());
+        await load.acknowledges(500);
+        await killAll();
+      }
+      disk.losePower();
+      await restartAll();
+    });
+  }
+
+  test('lose no entry of a log whose file is a link', (t) => {
+    const disk = failingDisk(t);
+    if (!disk) return;
+    const folder = temporaryFolder();
+    writeFileSync(join(disk.folder, 'moved.db'), '');
+    symlinkSync(join(disk.folder, 'moved.db'), join(folder, 'log.db'));
+    // A move of the file may leave this behind.
+    writeFileSync(join(folder, 'log.db-wal'), '');
+    const append = (store: LogStore) =>
+      store.write({ entries: [{ index: store.lastIndex + 1, term: 1, kind: 0, batch: new Uint8Array(50_000) }] });
+
+    const first = LogStore.open(folder, 'test');
+    append(first);
+    disk.failWrites();
+    assert.throws(() => append(first), DISK_ERROR);
+    first.close();
+    disk.repair();
+
+    const second = LogStore.open(folder, 'test');
+    append(second);
+    disk.losePower(() => second.close());
+    const third = LogStore.open(folder, 'test');
+    third.close();
+    assert.equal(third.lastIndex, second.lastIndex);
+  });
+
+  for (const lost of ['the WAL', 'the file']) {
+    test(`keep the tables as of their last checkpoint, if pages of ${lost} were lost`, (t) => {
+      const disk = failingDisk(t);
+      if (!disk) return;
+      const path = join(disk.folder, 'tracker.db');
+      const first = TrackerDatabase.open(path);
+      first.applyBatches([announces(1, ROWS)]);
+      disk.sync();
+      if (lost === 'the WAL') disk.failWrites();
+      first.applyBatches([announces(2, ROWS, 1, ROWS)]);
+      if (lost === 'the file') {
+        disk.sync();
+        disk.failWrites();
+      }
+      assert.throws(() => first.checkpoint(), DISK_ERROR);
+      disk.repair();
+      assert.throws(() => first.checkpoint(), DISK_ERROR);
+      first.close();
+      assert.ok(existsSync(`${path}-wal`));
+
+      const second = TrackerDatabase.open(path);
+      second.applyBatches([announces(3, ROWS, 1, 2 * ROWS)]);
+      assert.ok(second.checkpoint());
+      disk.losePower(() => second.close());
+      const third = TrackerDatabase.open(path);
+      third.check();
+      third.close();
+      assert.equal(third.appliedIndex, 3n);
+      assert.equal(dump(path).contents.length, 3 * ROWS);
+    });
+  }
+});
+
+test('a peer that keeps running after a failed sync loses no later change in a power cut', (t) => {
+  const disk = failingDisk(t);
+  if (!disk) return;
+  const path = join(disk.folder, 'peer.db');
+  const first = PeerDatabase.open(path);
+  const save = (digit: string) =>
+    first.saveContent({ sha1: digit.repeat(40), folder: '/downloads', metainfo: randomBytes(50_000) });
+  save('a');
+  disk.failWrites();
+  first.withoutSyncs(() => save('b'));
+  assert.throws(() => save('c'), DISK_ERROR);
+  disk.repair();
+  save('d');
+  disk.losePower(() => first.close());
+  const second = PeerDatabase.open(path);
+  t.after(() => second.close());
+  assert.deepEqual(
+    second.contents().map(({ sha1 }) => sha1[0]),
+    ['a', 'b', 'd'],
+  );
+});
+
+test('backup and restore fail on a failing disk, and otherwise their files survive a power cut', async (t) => {
+  const disk = failingDisk(t);
+  if (!disk) return;
+  await using instance = await startSwarmkeeper();
+  const file = join(disk.folder, 'night.backup');
+  const data = join(disk.folder, 'restored');
+  const commands = [
+    { made: file, args: ['backup', file, '--tracker', `127.0.0.1:${instance.clientPort}`] },
+    { made: join(data, 'tracker.db'), args: ['restore', file, '--data', data] },
+  ];
+  for (const { made, args } of commands) {
+    disk.failWrites();
+    assert.equal((await runSwarmkeeper(args)).code, 1);
+    assert.equal(existsSync(made), false);
+    disk.repair();
+    const { code, stderr } = await runSwarmkeeper(args);
+    assert.equal(code, 0, stderr);
+    disk.losePower();
+    assert.ok(existsSync(made), made);
+  }
+  TrackerDatabase.open(join(data, 'tracker.db')).close();
+});

@@ -80,11 +80,14 @@ export const MemberSchema = z
     lastKeepaliveMs: z.number().nonnegative().meta({ description: 'Milliseconds since its last keepalive' }),
     appliedIndex: count,
     lag: count.meta({ description: 'Log entries that it is behind the master' }),
+    isBehind: z.boolean().optional().meta({
+      description: 'True while it is alive, and has lacked a committed entry for five seconds',
+    }),
     stateHash: z.string().meta({ description: 'Hash of its data at appliedIndex; empty if unknown' }),
     // Older instances do not send this field; newer ones may send other kinds of problems.
     problems: z.array(z.string()).default([]).meta({
       description:
-        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full, disk-slow, main-thread-hangs',
+        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full, disk-slow, main-thread-hangs, no-room-to-copy, cannot-copy',
     }),
     supportedLevel: count
       .nullable()

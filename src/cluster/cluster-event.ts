@@ -202,6 +202,8 @@ const PROBLEMS: Readonly<Record<MemberProblem, string>> = {
   'disk-slow': 'has a slow disk: check the disk, and what else uses it',
   'main-thread-hangs':
     'does not serve its API and pages because its main thread hangs: restart it if it does not recover',
+  'no-room-to-copy': 'has no disk space for the copy of its data that another instance needs: free some space',
+  'cannot-copy': 'cannot make the copy of its data that another instance needs: its log says why',
 };
 
 const RECOVERIES: Readonly<Record<MemberProblem, string>> = {
@@ -215,6 +217,8 @@ const RECOVERIES: Readonly<Record<MemberProblem, string>> = {
   'memory-full': 'has memory for new peers again',
   'disk-slow': 'has a fast disk again',
   'main-thread-hangs': 'serves its API and pages again',
+  'no-room-to-copy': 'no longer lacks disk space for a copy of its data',
+  'cannot-copy': 'no longer fails to copy its data',
 };
 
 function afterLoss(ms: number | undefined): string {

@@ -142,6 +142,8 @@ export type MemberConnection = 'multicast' | 'unicast' | 'broker' | 'etcd';
  * - `memory-full`: it has no room for more data. This comes in addition to `memory-low`.
  * - `disk-slow`: the writes to its disk keep taking long.
  * - `main-thread-hangs`: the thread that serves the API and the pages is stalled.
+ * - `no-room-to-copy`: as the master, it lacks the disk space for a snapshot that another member needs.
+ * - `cannot-copy`: it cannot make that snapshot for another reason.
  */
 export type MemberProblem = (typeof MEMBER_PROBLEMS)[number];
 
@@ -157,6 +159,8 @@ export const MEMBER_PROBLEMS = [
   'memory-full',
   'disk-slow',
   'main-thread-hangs',
+  'no-room-to-copy',
+  'cannot-copy',
 ] as const;
 
 export const MEMORY_LEVELS = ['enough', 'low', 'full'] as const;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { test } from 'node:test';
-import { lanAddresses } from './lan-addresses.ts';
+import { lanAddresses, lastingAddresses } from './lan-addresses.ts';
 
 function machine(interfaces: Record<string, string[]>) {
   const entries = Object.entries(interfaces).map(([name, addresses]) => [
@@ -34,4 +34,10 @@ test('an IPv6 network counts, and link-local addresses are a last resort or none
     '169.254.3.4',
   ]);
   assert.deepEqual(lanAddresses(machine({ lo: ['127.0.0.1'], eth0: ['fe80::1'] }), []), []);
+});
+
+test('a temporary IPv6 address comes after a lasting one, and is no choice for a server', () => {
+  const server = machine({ eth0: ['2001:db8::abcd', '2001:db8::2'], docker0: ['172.17.0.1'] });
+  assert.deepEqual(lanAddresses(server, [], ['2001:db8::abcd']), ['2001:db8::2', '2001:db8::abcd', '172.17.0.1']);
+  assert.deepEqual(lastingAddresses(server, [], ['2001:db8::abcd']), ['2001:db8::2']);
 });

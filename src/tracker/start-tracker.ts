@@ -4,6 +4,7 @@ import { LogClient } from '../cluster/engine/log-client.ts';
 import type { RunningLog } from '../cluster/engine/running-log.ts';
 import { startEtcdLog } from '../cluster/etcd/etcd.ts';
 import { startRaftLog } from '../cluster/raft/raft.ts';
+import { warnOfLostAddresses } from '../net/lost-addresses.ts';
 import { hasNativeSockets, hasNativeTls } from '../net/platform.ts';
 import { TrustedProxies } from '../net/proxies/trusted-proxies.ts';
 import { WildcardWatch } from '../net/wildcard-hosts.ts';
@@ -92,7 +93,7 @@ export async function startTracker(configuration: Configuration): Promise<Tracke
       },
       logger,
     });
-    return new TrackerInstance({
+    const instance = new TrackerInstance({
       configuration,
       log,
       client,
@@ -105,6 +106,8 @@ export async function startTracker(configuration: Configuration): Promise<Tracke
       addresses,
       morePorts,
     });
+    void instance.stopped.then(warnOfLostAddresses(listening.hosts, logger));
+    return instance;
   } catch (error) {
     for (const part of opened) await part.close();
     throw error;

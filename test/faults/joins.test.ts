@@ -2,12 +2,8 @@ import assert from 'node:assert/strict';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { MINIMUM_TAIL_ENTRIES, TRIM_SLICE_ENTRIES } from '../../src/cluster/engine/log-messages.ts';
-import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { announceContents } from '../harness/announce-contents.ts';
-import type { TrackerApi } from '../harness/tracker-api.ts';
-import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
 import { scenesUnderLoad } from './stage.ts';
+import { trimLog } from './trim-log.ts';
 
 /** Seconds until another member may replace a dead voter. */
 const REPLACE_AFTER = 2;
@@ -27,15 +23,7 @@ test('joining', (t) =>
       'two instances that start at the same time after the log was trimmed get the tables and the rest, and become voters':
         async (stage) => {
           const { api, clientPort } = await stage.master();
-          // Two MiB of names.
-          const name = 'n'.repeat(255);
-          const contents = Array.from({ length: 8_192 }, () => ({ infoHash: newInfoHash(), name, size: 1 }));
-          await announceContents(clientPort, contents);
-          await lengthenLog(api, clientPort);
-          await waitFor('the master to trim its log', async () => {
-            const { commitIndex } = await api.cluster();
-            return (await api.metric('log_entries')) < commitIndex - 1;
-          });
+          await trimLog(api, clientPort);
           const [b] = await Promise.all([stage.add('b'), stage.add('c')]);
           await stage.voters(3);
           await stage.assertNoElection();
@@ -57,12 +45,3 @@ test('joining', (t) =>
       },
     },
   ));
-
-/** Adds entries until the log has enough to be trimmed. The load alone would need minutes. */
-async function lengthenLog(api: TrackerApi, clientPort: number): Promise<void> {
-  await using client = await UdpClient.open('127.0.0.1', clientPort);
-  const { commitIndex } = await api.cluster();
-  for (let entries = commitIndex; entries <= MINIMUM_TAIL_ENTRIES + TRIM_SLICE_ENTRIES; entries++) {
-    await client.announce({ infoHash: newInfoHash() });
-  }
-}

@@ -7,8 +7,13 @@ import { accessConflicts } from './access/member-rules.ts';
 /**
  * Converts the cluster's status to the JSON of the API.
  * @param masterSince Unix time, milliseconds
+ * @param behind from `BehindWatch`
  */
-export function clusterJson(status: ClusterStatus, masterSince: number | null = null): Cluster {
+export function clusterJson(
+  status: ClusterStatus,
+  masterSince: number | null = null,
+  behind: readonly string[] = [],
+): Cluster {
   const ruleOf = (member: string | undefined) => status.members.find(({ id }) => id === member)?.commit;
   return {
     cluster: status.cluster,
@@ -31,6 +36,7 @@ export function clusterJson(status: ClusterStatus, masterSince: number | null = 
       launch: parseLaunch(member.launch),
       problems: [...(member.problems ?? [])],
       ...(status.leftOut?.includes(member.id) && { isLeftOut: true }),
+      ...(behind.includes(member.id) && { isBehind: true }),
       ...unsteadyJson(status, member.id),
       supportedLevel: member.supportedLevel ?? null,
       connection: member.connection ?? null,

@@ -8,6 +8,7 @@ import type { Snapshot, TimelineEvent } from '../event-schemas.ts';
 import { EventStreams, streamText } from '../event-streams.ts';
 import type { Cluster } from '../schemas.ts';
 import type { HttpsHealth } from '../tls/https-health.ts';
+import { BehindWatch } from './behind-watch.ts';
 import { clusterJson } from './cluster-json.ts';
 import { joinCommandOf } from './join-command.ts';
 import { KnownMembers } from './known-members.ts';
@@ -18,6 +19,7 @@ export class InstanceEvents {
   readonly #tracker: Tracker;
   readonly #https: HttpsHealth | undefined;
   readonly #members = new KnownMembers();
+  readonly #behind = new BehindWatch();
   /** Newest first, at most MAX_TIMELINE. */
   readonly #timeline: TimelineEvent[] = [];
   readonly #samples: Samples;
@@ -70,7 +72,8 @@ export class InstanceEvents {
   }
 
   #json(status: ClusterStatus): Cluster {
-    const cluster = clusterJson(this.#members.complete(status, Date.now()), this.#tracker.masterSince);
+    const behind = this.#behind.behind(status, performance.now());
+    const cluster = clusterJson(this.#members.complete(status, Date.now()), this.#tracker.masterSince, behind);
     const https = this.#https?.describe();
     const announceUrls = announceUrlsOf(cluster.members, this.#tracker.isPrivate);
     return { ...cluster, announceUrls, joinCommand: joinCommandOf(this.#tracker), ...(https && { https }) };
@@ -78,6 +81,7 @@ export class InstanceEvents {
 
   #changed(status: ClusterStatus): void {
     this.#members.update(status, Date.now());
+    this.#behind.update(status, performance.now());
     if (this.#streams.size > 0) this.#scheduleCluster();
   }
 

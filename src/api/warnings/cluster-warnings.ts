@@ -15,6 +15,11 @@ import type { ClusterWarning, KnownCluster } from './warning-types.ts';
 /** A member that is further behind is not merely waiting for the next message. */
 export const LAGGING_ENTRIES = 1_000;
 
+/** Returns whether the member lacks many entries, or has lacked some for seconds. */
+export function isLagging({ lag, isBehind = false }: Member): boolean {
+  return isBehind || lag > LAGGING_ENTRIES;
+}
+
 /**
  * Returns the warnings, the most urgent first.
  * @param tracker how the operator reaches the instance that described the cluster, as `--tracker` takes it
@@ -29,6 +34,7 @@ export function warningsOf(cluster: KnownCluster, tracker = ownAddress(cluster))
     ...aboutData(cluster, tracker),
     ...aboutDead(cluster, tracker),
     ...aboutProblems(cluster, tracker),
+    ...aboutLag(cluster),
     ...aboutCommitRule(cluster),
     ...aboutAccess(cluster),
     ...aboutHttps(cluster),
@@ -117,14 +123,20 @@ function* aboutProblems(cluster: KnownCluster, tracker: string): Iterable<Cluste
       const { cause, advice } = problemOf(problem, member, cluster, tracker);
       yield { kind: 'problem', cause: phrase`${named(member)} ${cause}`, advice };
     }
+  }
+}
+
+function* aboutLag(cluster: KnownCluster): Iterable<ClusterWarning> {
+  const has = (member: Member, problems: string[]): boolean => member.problems.some((each) => problems.includes(each));
+  if (cluster.members.some((member) => has(member, NO_COPY))) return;
+  for (const member of cluster.members) {
     // Learners are expected to be behind while they catch up.
-    if (member.alive && member.voter && member.lag > LAGGING_ENTRIES) {
-      yield {
-        kind: 'lagging',
-        cause: phrase`${named(member)} is behind the master`,
-        advice: phrase`it catches up by itself. If that lasts, its disk or network is too slow: replace it by an instance on another machine (${howToAdd(cluster)})`,
-      };
-    }
+    if (!member.alive || !member.voter || !isLagging(member) || has(member, STALLS)) continue;
+    yield {
+      kind: 'lagging',
+      cause: phrase`${named(member)} is behind the master, so the cluster cannot rely on it`,
+      advice: phrase`it should catch up by itself. If it does not, check its disk, and that its network carries large packets (MTU), or replace it by an instance on another machine (${howToAdd(cluster)})`,
+    };
   }
 }
 
@@ -200,6 +212,16 @@ function problemOf(problem: string, member: Member, cluster: KnownCluster, track
         cause: 'cannot join the cluster, because its program is too old',
         advice: phrase`upgrade the program, ${UPGRADE}`,
       };
+    case 'no-room-to-copy':
+      return {
+        cause: 'has no disk space for the copy of its data that another instance needs to catch up',
+        advice: phrase`free some space on its disk (its log says how much), or let another instance make the copy: ${stepDown(tracker)}`,
+      };
+    case 'cannot-copy':
+      return {
+        cause: 'cannot make the copy of its data that another instance needs to catch up',
+        advice: phrase`its log says why. To let another instance make the copy, run ${stepDown(tracker)}`,
+      };
     case 'memory-low':
       return { cause: 'has used most of its memory limit', advice: MORE_MEMORY };
     case 'memory-full':
@@ -211,6 +233,14 @@ function problemOf(problem: string, member: Member, cluster: KnownCluster, track
       };
   }
 }
+
+function stepDown(tracker: string): Phrase {
+  return phrase`${command(`swarmkeeper step-down --tracker ${tracker}`)}`;
+}
+
+/** These problems have warnings of their own, which say why a member is behind. */
+const STALLS = ['disk-hangs', 'not-serving'];
+const NO_COPY = ['no-room-to-copy', 'cannot-copy'];
 
 const MORE_MEMORY = phrase`give it more memory, and restart it`;
 const UPGRADE = phrase`for example with ${command('apt install ./swarmkeeper_VERSION_ARCHITECTURE.deb')}`;

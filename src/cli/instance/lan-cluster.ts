@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { KEY_FILE, upCommandToJoin } from '../../api/warnings/launch-commands.ts';
 import { formatMemberKey, generateMemberKey, KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
 import { authority } from '../../net/address.ts';
-import { lanAddresses } from '../../net/lan-addresses.ts';
+import { lanAddresses, lastingAddresses } from '../../net/lan-addresses.ts';
 import { systemReason } from '../../runtime/files/file-problem.ts';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
@@ -15,12 +15,16 @@ import { FIXED_MEMBER_PORT } from '../options/option-values.ts';
 import { formatCommand } from '../terminal/format-command.ts';
 import type { Listening } from './listening-line.ts';
 
+const MAX_OTHER_HOSTS = 3;
+
 /** What another machine needs to join the cluster of `up --lan`. */
 export interface Invitation {
   /** Undefined if the key is in the environment. */
   readonly keyFile: string | undefined;
   /** Options that must be the same on every machine. Undefined with a broker or etcd, which need files of their own. */
   readonly args: readonly string[] | undefined;
+  /** The addresses that `up` might have chosen instead; none if the user chose. */
+  readonly otherHosts: readonly string[];
 }
 
 /** Returns the address on which other machines most probably reach this one. @throws {CommandError} NO_NETWORK */
@@ -28,6 +32,13 @@ export function lanHost(): string {
   const [host] = lanAddresses();
   if (host !== undefined) return host;
   throw new CommandError('NO_NETWORK', 'this machine has no address in a network; connect it, or leave out --lan');
+}
+
+/** Only the operator knows which of several networks has the clients. */
+export function otherHosts(chosen: string): string[] {
+  return lastingAddresses()
+    .filter((host) => host !== chosen)
+    .slice(0, MAX_OTHER_HOSTS);
 }
 
 /** Returns the path of the key in a data folder, and creates the key if there is none. @throws {CommandError} UNWRITABLE */
@@ -80,7 +91,9 @@ export function invitationLines(invitation: Invitation, instances: readonly List
     `From other networks, give them --tracker ${authority(first.hosts[0], first.clientPort)}`,
     '',
   ];
+  const choices = invitation.otherHosts.map((host) => `--host ${host}`).join(' or ');
   return [
+    ...(choices === '' ? [] : [`If your clients cannot reach ${first.hosts[0]}, restart with ${choices}`, '']),
     ...(first.private ? [] : use),
     `To add another machine to the cluster (${gain}):`,
     `  1. ${key}`,

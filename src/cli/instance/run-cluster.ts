@@ -312,7 +312,7 @@ class ClusterRun {
     const listening = this.#instances.map((each) => each.listening!);
     if (json && invitation) {
       const command = joiningCommand(invitation, listening[0]) ?? null;
-      printJson({ event: 'lan', keyFile: invitation.keyFile ?? null, command });
+      printJson({ event: 'lan', keyFile: invitation.keyFile ?? null, command, otherHosts: invitation.otherHosts });
     }
     if (json) return;
     const count = this.#instances.length;

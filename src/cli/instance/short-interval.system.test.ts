@@ -5,9 +5,9 @@ import { formatGroup, testNetwork } from '../../../test/harness/test-network.ts'
 
 test('--check warns of an interval below the value that it recommends', async () => {
   const check = (seconds: string) => runSwarmkeeper(['tracker', '--check', '--interval', seconds]);
-  const short = await check('179');
-  assert.match(short.stderr, /with --interval 179, seeders that use libtorrent .*; use --interval 180 or more\n$/);
-  const safe = await check('180');
+  const short = await check('351');
+  assert.match(short.stderr, /with --interval 351, seeders can expire .* rTorrent .*; use --interval 352 or more\n$/);
+  const safe = await check('352');
   assert.equal(safe.stderr, '');
   assert.deepEqual([short.code, short.stdout], [0, safe.stdout]);
 });
@@ -30,7 +30,7 @@ for (const command of ['tracker', 'up']) {
       await running.until('it warns', () => (running.stdout + running.stderr).includes('libtorrent'));
       running.kill('SIGTERM');
       const { stdout, stderr } = await running.ended();
-      const counts = [stdout, stderr].map((text) => text.match(/use --interval 180 or more/g)?.length ?? 0);
+      const counts = [stdout, stderr].map((text) => text.match(/use --interval 352 or more/g)?.length ?? 0);
       assert.deepEqual(counts, format.length > 0 ? [1, 0] : [0, 1], stdout + stderr);
     }
   });

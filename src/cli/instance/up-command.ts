@@ -24,7 +24,7 @@ import {
   requiredKey,
   sharedFlagsOf,
 } from './instance-options.ts';
-import { freeMemberPort, type Invitation, lanHost, ownKeyFile } from './lan-cluster.ts';
+import { freeMemberPort, type Invitation, lanHost, otherHosts, ownKeyFile } from './lan-cluster.ts';
 import { launchToRepeat } from './launch/last-up.ts';
 import { ownLaunch } from './launch/own-launch.ts';
 import { checkAddresses, checkBrokers } from './member-network.ts';
@@ -77,13 +77,14 @@ export function upCommand() {
   return declare().action(async (_, own) => {
     const invocation = await withLastOptions(ownInvocation(own));
     const { command } = invocation;
+    const choosesHost = optionsOf(command).host === undefined;
     if (optionsOf(command).lan) prepareLan(optionsOf(command), command);
     const options = optionsOf(command);
     checkAddresses(options, command);
     const key = requiredKey(options, command);
     checkBrokers(options, key !== null, command);
     checkEtcd(options, command);
-    await runCluster(await planOf(options, invocation));
+    await runCluster(await planOf(options, invocation, choosesHost));
   });
 }
 
@@ -131,7 +132,7 @@ function prepareLan(options: UpOptions, command: CommandUnknownOpts): void {
   if (!hasKey(options)) command.setOptionValueWithSource('keyFile', ownKeyFile(dataFolderOf(options)), 'cli');
 }
 
-async function planOf(options: UpOptions, invocation: Invocation): Promise<ClusterPlan> {
+async function planOf(options: UpOptions, invocation: Invocation, choosesHost: boolean): Promise<ClusterPlan> {
   const { command } = invocation;
   const { cluster, group, lan, member, json = false } = options;
   // An earlier `up` may have left a cluster of its own in the default folder, and such an instance never joins another.
@@ -160,7 +161,7 @@ async function planOf(options: UpOptions, invocation: Invocation): Promise<Clust
     const args = [...common, ...own, ...memberPort, ...first, ...others.flatMap((each) => ['--join', each])];
     return { name, port: options.port === 0 ? 0 : options.port + i, args };
   });
-  const invitation = lan && invitationOf(options, command);
+  const invitation = lan && invitationOf(options, command, choosesHost ? otherHosts(host) : []);
   const peer = options.peer && peerPlanOf(options, invocation);
   const home = dataFolderOf({ cluster });
   const up: Launch['up'] = {
@@ -176,9 +177,17 @@ async function planOf(options: UpOptions, invocation: Invocation): Promise<Clust
   return { cluster, group, data, instances, peer, joins: others, invitation, launch, interval: options.interval, json };
 }
 
-function invitationOf({ keyFile, transport, engine }: UpOptions, command: CommandUnknownOpts): Invitation {
+function invitationOf(
+  { keyFile, transport, engine }: UpOptions,
+  command: CommandUnknownOpts,
+  others: string[],
+): Invitation {
   const isDirect = transport === 'lan' && engine === 'raft';
-  return { keyFile: keyFile && resolve(keyFile), args: isDirect ? sharedFlagsOf(command).flat() : undefined };
+  return {
+    keyFile: keyFile && resolve(keyFile),
+    args: isDirect ? sharedFlagsOf(command).flat() : undefined,
+    otherHosts: others,
+  };
 }
 
 /** Makes the peer search only on the instances' own interfaces: another cluster on the network may use the same group. */

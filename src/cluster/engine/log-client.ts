@@ -412,11 +412,12 @@ export class LogClient implements ReplicatedLog {
 
   async #makeSnapshot(id: number, path: string): Promise<void> {
     let index = 0;
-    let problem: string | undefined;
+    let problem: { message: string; code: string | undefined } | undefined;
     try {
       index = Number(await this.#subscription!.snapshot(path));
     } catch (error) {
-      problem = error instanceof Error ? error.message : String(error);
+      const { message = String(error), code } = error as Partial<NodeJS.ErrnoException>;
+      problem = { message, code };
     }
     if (!this.#end) this.#post({ type: 'snapshot-made', id, index, problem });
   }

@@ -65,7 +65,7 @@ export type ClientMessage =
       readonly type: 'snapshot-made';
       readonly id: number;
       readonly index: number;
-      readonly problem: string | undefined;
+      readonly problem: { readonly message: string; readonly code: string | undefined } | undefined;
     }
   /** A message for another instance. */
   | { readonly type: 'send'; readonly to: MemberId; readonly message: Uint8Array }

@@ -308,7 +308,7 @@ export class LogServer {
         const request = this.#snapshots.get(message.id);
         this.#snapshots.delete(message.id);
         if (message.problem === undefined) request?.resolve(message.index);
-        else request?.reject(new Error(message.problem));
+        else request?.reject(Object.assign(new Error(), message.problem));
         break;
       }
       case 'send':

@@ -392,7 +392,7 @@ export class RaftEngine implements LogEngine {
     const core = this.#core;
     const problems = core ? this.#ownHealth.look(core, this.#server.beats, at) : [];
     if (this.#options.transport.peers().some((peer) => this.#levels.isTooNew(peer))) problems.push('old-program');
-    problems.push(...this.#server.problems);
+    problems.push(...this.#server.problems, ...this.#transfers.problems);
     if (!this.#health.say(problems, at)) return;
     this.#statusChanged = true;
     this.#events.problems(this.identity.member, problems, at);

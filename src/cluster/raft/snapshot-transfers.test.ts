@@ -30,4 +30,5 @@ test('a master that cannot make snapshots says so once, although members keep as
     [null, null],
   );
   assert.equal(readFileSync(log, 'utf8').match(/the disk is full/g)?.length, 1);
+  assert.deepEqual(transfers.problems, ['cannot-copy']);
 });

@@ -6,7 +6,7 @@ import type { Event } from '../consensus/events.ts';
 import type { MemberId } from '../consensus/identity.ts';
 import type { SnapshotMeta } from '../consensus/messages.ts';
 import type { SnapshotFiles } from '../engine/snapshot-files.ts';
-import { LogFailedError } from '../replicated-log.ts';
+import { LogFailedError, type MemberProblem } from '../replicated-log.ts';
 
 export interface SnapshotTransfersOptions {
   readonly files: SnapshotFiles;
@@ -34,9 +34,18 @@ export class SnapshotTransfers {
   readonly #since = new Map<MemberId, number>();
   /** The next failure to make a snapshot is not reported before this time. */
   #warnAt = 0;
+  /** Why the last attempt to read a snapshot failed, and when. */
+  #failure: { readonly problem: MemberProblem; readonly at: number } | undefined;
 
   constructor(options: SnapshotTransfersOptions) {
     this.#options = options;
+  }
+
+  /** Says why a member waits in vain for a snapshot. That ends with the first success, or when no member asks any more. */
+  get problems(): MemberProblem[] {
+    if (this.#making === undefined && performance.now() > (this.#failure?.at ?? 0) + WANTED_MS)
+      this.#failure = undefined;
+    return this.#failure ? [this.#failure.problem] : [];
   }
 
   read(effect: Extract<Effect, { type: 'read-snapshot' }>): void {
@@ -63,9 +72,13 @@ export class SnapshotTransfers {
       const meta = index === null ? await this.#newest() : this.#meta;
       if (meta === null || (index !== null && meta.index !== index)) return null;
       const piece = await this.#options.files.read(meta.index, offset, maxBytes);
+      this.#failure = undefined;
       if (piece?.last) this.#sent(to);
       return piece === null ? null : { meta, offset, ...piece };
     } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      const isFull = code === 'DISK_FULL' || code === 'ENOSPC' || code === 'EDQUOT';
+      this.#failure = { problem: isFull ? 'no-room-to-copy' : 'cannot-copy', at: performance.now() };
       this.#warn(error instanceof Error ? error.message : String(error));
       // Pause first, because the core asks again immediately.
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
@@ -107,6 +120,8 @@ export class SnapshotTransfers {
 }
 
 const RETRY_MS = 1_000;
+/** While a member needs a snapshot, the next attempt begins within this time. */
+const WANTED_MS = 5 * RETRY_MS;
 const REPEAT_MS = 60_000;
 
 /** Returns term and membership as of an entry; null if the log was trimmed past it. */

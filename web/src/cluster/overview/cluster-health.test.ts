@@ -41,6 +41,13 @@ test('reports an election while a majority has no master', () => {
   assert.deepEqual(kinds(cluster), ['election', 'dead']);
 });
 
+test('reports a voter that has lacked one entry for seconds, unless another warning says why', () => {
+  const stuck = { lag: 1, isBehind: true, appliedIndex: 3, stateHash: 'bb' };
+  assert.deepEqual(kinds(clusterOf([member('a'), member('b', stuck)])), ['lagging']);
+  assert.deepEqual(kinds(clusterOf([member('a'), member('b', { ...stuck, problems: ['disk-hangs'] })])), ['problem']);
+  assert.deepEqual(kinds(clusterOf([member('a', { problems: ['no-room-to-copy'] }), member('b', stuck)])), ['problem']);
+});
+
 test('reports a voter that is far behind, but not a learner that is catching up', () => {
   const behind = { lag: LAGGING_ENTRIES + 1, appliedIndex: 3, stateHash: 'bb' };
   assert.deepEqual(kinds(clusterOf([member('a'), member('b', behind)])), ['lagging']);

@@ -1,5 +1,5 @@
 import type { Member } from '../../../../src/api/schemas.ts';
-import { LAGGING_ENTRIES } from '../../../../src/api/warnings/cluster-warnings.ts';
+import { isLagging } from '../../../../src/api/warnings/cluster-warnings.ts';
 import { Badge } from '../../components/badge.tsx';
 import { differs } from './cluster-health.ts';
 
@@ -69,7 +69,7 @@ export function StateBadge({ member, master }: { member: Member; master: Member 
       </Badge>
     );
   }
-  if (lag > LAGGING_ENTRIES) {
+  if (isLagging(member)) {
     return (
       <Badge tone="warning" icon="clock">
         Behind

@@ -1,7 +1,7 @@
 // Words the comparison of the members' data. It claims agreement only for members that were compared.
 
 import type { Agreement, Cluster, Member } from '../../../../src/api/schemas.ts';
-import { LAGGING_ENTRIES } from '../../../../src/api/warnings/cluster-warnings.ts';
+import { isLagging } from '../../../../src/api/warnings/cluster-warnings.ts';
 import { formatCount } from '../../formatting/numbers.ts';
 import { byName } from '../overview/member-order.ts';
 
@@ -20,8 +20,7 @@ export function comparisonsOf({ members, self }: Cluster, agreement: Agreement |
     const { data = 'unknown', index = 0 } = agreement?.members.find(({ id }) => id === member.id) ?? {};
     if (data === 'unknown') return { member, state: data, text: 'not compared yet' };
     const text = `${data} data after change ${formatCount(index)}`;
-    if (data === 'same' && member.lag > LAGGING_ENTRIES)
-      return { member, state: 'unknown', text: `${text}, but far behind` };
+    if (data === 'same' && isLagging(member)) return { member, state: 'unknown', text: `${text}, but far behind` };
     return { member, state: data, text };
   });
 }

@@ -41,7 +41,7 @@ export class SnapshotTransfers {
     this.#options = options;
   }
 
-  /** Says why a member waits in vain for a snapshot. That ends with the first success, or when no member asks any more. */
+  /** Says why a member gets no snapshot. That ends with the first success, or when no member asks any more. */
   get problems(): MemberProblem[] {
     if (this.#making === undefined && performance.now() > (this.#failure?.at ?? 0) + WANTED_MS)
       this.#failure = undefined;

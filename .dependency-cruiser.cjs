@@ -22,6 +22,8 @@ const SHOWN_VALUES = '^src/(runtime/text/local-time|bittorrent/known-left)\\.ts$
 const ADDRESS = '^src/net/address\\.ts$';
 /** Quotes the words of a command. It imports nothing. */
 const SHELL_COMMAND = '^src/runtime/text/shell-command\\.ts$';
+/** Pages and commands read magnet links alike. */
+const MAGNET = '^src/bittorrent/(magnet|info-hash)\\.ts$';
 /** The warnings that `status` and the pages share. */
 const WARNINGS = '^src/api/warnings/';
 const TORRENT_COMMAND = '^src/api/torrent-command\\.ts$';
@@ -90,6 +92,8 @@ module.exports = {
           WARNINGS,
           TORRENT_COMMAND,
           PATIENT_REMOVAL,
+          SHELL_COMMAND,
+          MAGNET,
         ],
       },
     },

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, before, describe, test } from 'node:test';
+import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { type SwarmkeeperInstance, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { browserMissing, type Page, TestBrowser } from './browser.ts';
+import { browserMissing, type Page, TestBrowser, waitOnPage } from './browser.ts';
 
 const contentOf = (name: string, size = 1_000) => ({ infoHash: newInfoHash(), name, size });
 
@@ -82,6 +85,44 @@ describe('the contents', { skip: browserMissing }, () => {
         .getByText(/^shared /)
         .first()
         .waitFor();
+    });
+  });
+
+  test('are found by a magnet link or a name with spaces around it, and Back returns to the place in the list', async () => {
+    await using instance = await startSwarmkeeper();
+    const contents = Array.from({ length: 120 }, (_, i) => contentOf(`film ${String(i).padStart(3, '0')}`));
+    await announceContents(instance.clientPort, contents);
+    await browser.visit(`${instance.url}/contents?sort=name`, {}, async (page) => {
+      const search = page.getByRole('searchbox');
+      const isOnly = (name: string) => waitFor(`only ${name}`, async () => (await names(page)).join() === name);
+      await search.fill(`magnet:?dn=${'x'.repeat(300)}&xt=urn:btih:${formatInfoHash(contents[7].infoHash)}`);
+      await isOnly('film 007');
+      await search.fill(' film 008 ');
+      await isOnly('film 008');
+      await search.fill('film');
+      await page.getByRole('button', { name: 'Next' }).click();
+      const link = table(page).getByRole('link', { name: 'film 095' });
+      await link.scrollIntoViewIfNeeded();
+      const scrolled = await page.evaluate<number>('scrollY');
+      assert.ok(scrolled > 500);
+      for (const goBack of [() => page.goBack(), () => page.getByRole('link', { name: '← Contents' }).click()]) {
+        await link.click();
+        await page.getByRole('heading', { level: 1, name: 'film 095' }).waitFor();
+        await goBack();
+        await page.getByText('51–100 of 120').waitFor();
+        await waitOnPage(page, `Math.abs(scrollY - ${scrolled}) < 2`);
+        assert.equal(await search.inputValue(), 'film');
+      }
+    });
+  });
+
+  test('offer a command that runs in any folder', async () => {
+    const content = contentOf('to get');
+    await announceContents(instance.clientPort, [content]);
+    const sha1 = formatInfoHash(content.infoHash);
+    await browser.visit(`${instance.url}/contents/${sha1}`, {}, async (page) => {
+      const [program] = (await page.getByText(` get ${sha1}`).innerText()).split(' ');
+      assert.match(execFileSync(program, ['--version'], { cwd: '/', encoding: 'utf8' }), /\d+\.\d+/);
     });
   });
 

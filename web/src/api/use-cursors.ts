@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { currentPlace, keepPlace } from '../routing/place.ts';
 
 export interface Cursors {
   /** The `after` parameter for the current page; undefined for the first page. */
@@ -13,13 +14,18 @@ export interface Cursors {
 }
 
 /**
- * Navigates a list for which the server returns only a cursor to the next page: remembers the cursors of the visited pages.
- * @param list identifies the list; a different list starts at its first page
+ * Navigates a list for which the server returns only a cursor to the next page: remembers the cursors of the visited pages,
+ * in the browser's history.
+ * @param list identifies the list on its page; a different list starts at its first page
  */
 export function useCursors(list: string, pageSize: number): Cursors {
-  const [visited, setVisited] = useState<{ list: string; cursors: readonly string[] }>({ list, cursors: [] });
-  const cursors = visited.list === list ? visited.cursors : [];
-  const go = (next: readonly string[]) => () => setVisited({ list, cursors: next });
+  const [, setTurns] = useState(0);
+  const kept = currentPlace().cursors ?? {};
+  const cursors = Object.hasOwn(kept, list) ? kept[list] : [];
+  const go = (next: readonly string[]) => () => {
+    keepPlace({ cursors: { ...currentPlace().cursors, [list]: next } });
+    setTurns((turns) => turns + 1);
+  };
   const isFirst = cursors.length === 0;
   return {
     after: cursors.at(-1),

@@ -9,6 +9,7 @@ import type { IconName } from '../components/icon.tsx';
 import { cluster, connection } from '../live/cluster-live.ts';
 import { addressOf } from '../live/member-address.ts';
 import { Command } from './command.tsx';
+import { userCommand } from './user-command.ts';
 
 /** Where a peer daemon serves its pages by default. A loopback address always means the user's own machine. */
 const PEER_PAGES = 'http://127.0.0.1:7070';
@@ -63,7 +64,7 @@ export function PeerPagesButton(props: { label: string; icon: IconName; primary?
   }
   const { members, self } = cluster.value!;
   const tracker = addressOf(members.find(({ id }) => id === self) ?? { address: '', clientPort: 0 });
-  const command = `bin/swarmkeeper peer${tracker === undefined ? '' : ` --tracker ${tracker}`}`;
+  const command = userCommand(cluster.value!, ['peer', ...(tracker === undefined ? [] : ['--tracker', tracker])]);
   return (
     <>
       <Button icon={icon} variant={variant} onClick={() => setOpen(true)}>

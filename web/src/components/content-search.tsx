@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { searchTerm } from '../formatting/search-term.ts';
 import { changeQuery, query } from '../routing/router.ts';
 import { SearchField } from './field.tsx';
 
@@ -7,9 +8,14 @@ const MAX_SEARCH = 255;
 /** Delay between the last keystroke and the request. */
 const TYPING_MS = 250;
 
+/** Returns the search in the page's address. */
+export function currentSearch(): string {
+  return searchTerm(query.value.get('search') ?? '').slice(0, MAX_SEARCH);
+}
+
 /** The search field of a list, by default of contents. It updates the page's address (`?search=`), and the list follows the address. */
 export function ContentSearch(texts: { label?: string; placeholder?: string; maxLength?: number }) {
-  const current = query.value.get('search') ?? '';
+  const current = currentSearch();
   const [typed, setTyped] = useState(current);
   /** The last search that this field knows from the address, or put there. */
   const known = useRef(current);
@@ -19,18 +25,18 @@ export function ContentSearch(texts: { label?: string; placeholder?: string; max
     known.current = current;
   }, [current]);
   useEffect(() => {
-    if (typed === current) return;
+    const term = searchTerm(typed).slice(0, MAX_SEARCH);
+    if (term === current) return;
     const timer = setTimeout(() => {
-      known.current = typed;
-      changeQuery({ search: typed }, { replace: true });
+      known.current = term;
+      changeQuery({ search: term }, { replace: true });
     }, TYPING_MS);
     return () => clearTimeout(timer);
   }, [typed, current]);
   return (
     <SearchField
       label="Search the contents"
-      placeholder="Name or info hash"
-      maxLength={MAX_SEARCH}
+      placeholder="Name, info hash or magnet link"
       {...texts}
       value={typed}
       onValue={setTyped}

@@ -42,14 +42,14 @@ export interface DataTableProps<Row> {
   readonly rowsBefore?: number;
   /** New rows are loading; `rows` are the old ones. */
   readonly busy?: boolean;
-  /** Shown instead of the table if there are no rows. */
+  /** Shown instead of the table if the first page has no rows. */
   readonly empty?: ComponentChildren;
 }
 
 /** An accessible table: sortable headers are buttons, and `aria-rowcount` says how many rows there are on all pages. */
 export function DataTable<Row>(props: DataTableProps<Row>) {
   const { caption, columns, rows, rowKey, sort, onSort, totalRows, rowsBefore = 0, busy = false, empty } = props;
-  if (rows.length === 0 && empty !== undefined && !busy) return <>{empty}</>;
+  if (rows.length === 0 && empty !== undefined && !busy && rowsBefore === 0) return <>{empty}</>;
   const paged = totalRows !== undefined || rowsBefore > 0;
   return (
     <ScrollBox label={caption}>

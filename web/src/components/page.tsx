@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { visibleText } from '../../../src/runtime/text/visible-text.ts';
+import { currentPlace } from '../routing/place.ts';
 
 /** Path of the last page shown. It starts with the current path, so that the first page does not count as a change. */
 let lastPath = location.pathname;
@@ -26,11 +27,17 @@ export function Page(props: {
     if (location.pathname !== lastPath) headingElement.current?.focus({ preventScroll: true });
     lastPath = location.pathname;
   }, []);
+  // The history has the search, the page and the position in the list.
+  const goBack = (event: MouseEvent) => {
+    if (currentPlace().from !== back?.href || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return;
+    event.preventDefault();
+    history.back();
+  };
   return (
     <div class="page">
       <header class="page-header">
         {back && (
-          <a class="page-back" href={back.href}>
+          <a class="page-back" href={back.href} onClick={goBack}>
             ← {back.label}
           </a>
         )}

@@ -2,6 +2,7 @@
 // these pages only changes the address, without loading a document.
 
 import { computed, signal } from '@preact/signals';
+import { currentPlace, keepPlace, type Place, scrollToPlace } from './place.ts';
 
 /** Paths that the server handles itself. */
 const NOT_PAGES = /^\/(api|assets|metrics|announce|scrape)(\/|$)/;
@@ -14,8 +15,12 @@ export const query = computed(() => new URLSearchParams(address.value.query));
 
 /** Goes to another page, e.g. `/contents?search=film`. */
 export function navigate(to: string, options: { replace?: boolean } = {}): void {
-  if (options.replace) history.replaceState(null, '', to);
-  else history.pushState(null, '', to);
+  if (options.replace) {
+    history.replaceState({ from: currentPlace().from } satisfies Place, '', to);
+  } else {
+    keepPlace({ scrollY });
+    history.pushState({ from: path.peek() } satisfies Place, '', to);
+  }
   address.value = readAddress();
 }
 
@@ -34,6 +39,7 @@ export function changeQuery(changes: Record<string, string | undefined>, options
 export function startRouting(): void {
   addEventListener('popstate', () => {
     address.value = readAddress();
+    scrollToPlace();
   });
   document.addEventListener('click', (event) => {
     if (event.defaultPrevented || event.button !== 0) return;

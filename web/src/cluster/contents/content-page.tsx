@@ -18,6 +18,7 @@ import { formatMinute } from '../../formatting/durations.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { cluster, commitIndex, localTime } from '../../live/cluster-live.ts';
 import { PeerPagesButton } from '../peer-pages.tsx';
+import { userCommand } from '../user-command.ts';
 import { magnetLink } from './magnet-link.ts';
 
 type Peer = ContentDetail['peers'][number];
@@ -81,7 +82,7 @@ export function ContentPage({ sha1 }: { sha1: string }) {
       <Card title="How to download">
         <GetIt content={data} />
       </Card>
-      <Card title="Peers" flush>
+      <Card title="Peers" actions={<a href={`/tables?search=${sha1}`}>Rows in the tables</a>} flush>
         <DataTable
           caption={`Peers of ${name ?? sha1}`}
           columns={peerColumns(size)}
@@ -120,7 +121,7 @@ export function ContentPage({ sha1 }: { sha1: string }) {
 }
 
 function GetIt({ content: { sha1, name } }: { content: ContentDetail }) {
-  const command = `bin/swarmkeeper get ${sha1}`;
+  const command = userCommand(cluster.value!, ['get', sha1]);
   const magnet = magnetLink({ sha1, name }, cluster.value!);
   return (
     <Facts>

@@ -6,7 +6,7 @@ import { useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
 import { LinkButton } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
-import { ContentSearch } from '../../components/content-search.tsx';
+import { ContentSearch, currentSearch } from '../../components/content-search.tsx';
 import { DataTable, Pager, type TableColumn, type TableSort } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { ListAge } from '../../components/list-age.tsx';
@@ -84,7 +84,7 @@ const DOWNLOAD: TableColumn<Content> = {
 
 /** All contents, one page at a time. The server searches and sorts, because there can be a million. */
 export function ContentsPage() {
-  const search = query.value.get('search') ?? '';
+  const search = currentSearch();
   const sort = readSort(query.value);
   const list = `search=${encodeURIComponent(search)}&sort=${sort.by}&order=${sort.order}`;
   const cursors = useCursors(list, PAGE_SIZE);
@@ -118,7 +118,7 @@ export function ContentsPage() {
           busy={busy}
           empty={data === undefined || data.isPartial ? undefined : <NoContents search={search} />}
         />
-        {rows.length > 0 && (
+        {(rows.length > 0 || first !== undefined) && (
           <Pager
             what="contents"
             from={before + 1}

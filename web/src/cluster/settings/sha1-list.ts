@@ -1,3 +1,5 @@
+import { searchTerm } from '../../formatting/search-term.ts';
+
 /** The API's limit for one request. */
 export const MAX_SHA1S = 1_000;
 
@@ -10,7 +12,7 @@ export interface Sha1List {
 
 /** Parses sha1s the way people paste them: on lines, separated by commas or spaces, in capitals, or as magnet links. */
 export function parseSha1List(text: string): Sha1List {
-  const words = text.split(/[\s,;]+/).filter((word) => word !== '');
+  const words = text.match(/magnet:(?:(?![,;]magnet:)\S)*[^\s,;]|[^\s,;]+/gi) ?? [];
   const found = words.map((word) => ({ word, sha1: sha1In(word) }));
   return {
     sha1s: [...new Set(found.flatMap(({ sha1 }) => (sha1 === undefined ? [] : [sha1])))],
@@ -19,8 +21,8 @@ export function parseSha1List(text: string): Sha1List {
 }
 
 function sha1In(word: string): string | undefined {
-  const found = /^([0-9a-f]{40})$/i.exec(word) ?? /^magnet:\/{0,3}\?.*\burn:btih:([0-9a-f]{40})(?:&|$)/i.exec(word);
-  return found?.[1].toLowerCase();
+  const term = searchTerm(word);
+  return /^[0-9a-f]{40}$/i.test(term) ? term.toLowerCase() : undefined;
 }
 
 /** Splits a list into parts that fit in one request. */

@@ -8,30 +8,34 @@ import { Card } from '../../components/card.tsx';
 import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { ListAge } from '../../components/list-age.tsx';
-import { formatCount } from '../../formatting/numbers.ts';
+import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { commitIndex } from '../../live/cluster-live.ts';
+import type { RowsFilter } from './rows-filter.ts';
 
 const PAGE_SIZE = 10;
 /** What the tracker stores for a peer that announced before it had the torrent. */
 const UNKNOWN_LEFT = String(Number.MAX_SAFE_INTEGER);
 /** A phone has room only for these. */
 const MAIN_COLUMNS = new Set(['id', 'host', 'port', 'sha1', 'peer_id']);
+/** A click on one of these values filters both tables by it. */
+const LINKED_COLUMNS = new Set(['id', 'host', 'sha1', 'peer_id']);
 
 interface LoadedRows extends Resource<TableRows> {
   readonly table: string;
   readonly cursors: Cursors;
   readonly isRefused: boolean;
+  readonly isFiltered: boolean;
 }
 
 /** Loads one page of a table, and keeps it current. */
-export function useRows(table: string): LoadedRows {
-  const cursors = useCursors(table, PAGE_SIZE);
-  const after = cursors.after === undefined ? '' : `&after=${encodeURIComponent(cursors.after)}`;
-  const path = `/api/v1/tables/${table}?limit=${PAGE_SIZE}${after}`;
+export function useRows(table: string, filter: RowsFilter): LoadedRows {
+  const list = `/api/v1/tables/${table}?${new URLSearchParams({ ...filter, limit: String(PAGE_SIZE) })}`;
+  const cursors = useCursors(list, PAGE_SIZE);
+  const path = cursors.after === undefined ? list : `${list}&after=${encodeURIComponent(cursors.after)}`;
   const key = apiOrigin.value + path;
   const rows = useResource(key, (signal) => getJson<TableRows>(path, signal), commitIndex, lacksChanges);
   const isRefused = rows.error instanceof ApiFailure && rows.error.status === 401;
-  return { ...rows, table, cursors, isRefused };
+  return { ...rows, table, cursors, isRefused, isFiltered: Object.keys(filter).length > 0 };
 }
 
 function lacksChanges({ appliedIndex }: TableRows): boolean {
@@ -45,14 +49,14 @@ interface RowsCardProps {
   readonly children: ComponentChildren;
 }
 
-export function RowsCard({ of: { table, cursors, data, error, busy }, purpose, children }: RowsCardProps) {
+export function RowsCard({ of: { table, cursors, data, error, busy, isFiltered }, purpose, children }: RowsCardProps) {
   if (error !== undefined) return <Banner tone="danger" title={`Cannot read ${table}: ${error.message}`} />;
   if (data === undefined) return null;
   const { before, first, previous } = cursors;
   return (
     <Card
       title={table}
-      note={`${purpose}, after change ${formatCount(data.appliedIndex)}`}
+      note={`${purpose}. ${totalText(data, isFiltered)} after change ${formatCount(data.appliedIndex)}`}
       actions={<ListAge of={data} />}
       flush
     >
@@ -61,12 +65,17 @@ export function RowsCard({ of: { table, cursors, data, error, busy }, purpose, c
         columns={data.columns.map(columnOf)}
         rows={data.rows}
         rowKey={(row) => row.join()}
+        totalRows={data.total ?? undefined}
         rowsBefore={before}
         busy={busy}
         empty={
-          <EmptyState icon="table" title={first === undefined ? 'No rows yet' : 'No further rows'}>
-            A peer adds a row when it shares or downloads something.
-          </EmptyState>
+          isFiltered ? (
+            <EmptyState icon="search" title="No rows match the filter" />
+          ) : (
+            <EmptyState icon="table" title="No rows yet">
+              A peer adds a row when it shares or downloads something.
+            </EmptyState>
+          )
         }
       />
       {(first !== undefined || data.next !== null) && (
@@ -74,7 +83,7 @@ export function RowsCard({ of: { table, cursors, data, error, busy }, purpose, c
           what={table}
           from={before + 1}
           to={before + data.rows.length}
-          total={undefined}
+          total={data.total ?? undefined}
           onFirst={first}
           onPrevious={previous}
           onNext={busy ? undefined : cursors.next(data.next)}
@@ -85,16 +94,26 @@ export function RowsCard({ of: { table, cursors, data, error, busy }, purpose, c
   );
 }
 
+function totalText({ total }: TableRows, isFiltered: boolean): string {
+  const noun = isFiltered ? 'matching row' : 'row';
+  return total === null ? `More than 100,000 ${noun}s` : formatPlural(total, noun);
+}
+
 function columnOf(name: string, index: number): TableColumn<string[]> {
   return {
     key: name,
     title: name,
     cell: (row) => (
       <>
-        <code class={`stored-value stored-${name}`}>{row[index]}</code>
+        <StoredValue column={name} value={row[index]} />
         {name === 'left' && row[index] === UNKNOWN_LEFT && <span class="line faint">size not known yet</span>}
       </>
     ),
     ...(!MAIN_COLUMNS.has(name) && { hideBelow: 'tablet' }),
   };
+}
+
+function StoredValue({ column, value }: { column: string; value: string }) {
+  const code = <code class={`stored-value stored-${column}`}>{value}</code>;
+  return LINKED_COLUMNS.has(column) ? <a href={`/tables?search=${encodeURIComponent(value)}`}>{code}</a> : code;
 }

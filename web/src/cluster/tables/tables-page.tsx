@@ -1,15 +1,18 @@
+import { ContentSearch, currentSearch } from '../../components/content-search.tsx';
 import { Page } from '../../components/page.tsx';
 import { Name } from '../../components/text.tsx';
 import { cluster } from '../../live/cluster-live.ts';
 import { TokenForm } from '../sign-in/token-form.tsx';
 import { AgreementCard } from './agreement-card.tsx';
 import { RowsCard, useRows } from './rows-card.tsx';
+import { type RowsFilter, rowsFilter } from './rows-filter.ts';
 
 /** Shows PEER_INFO and CONTENTS as the connected instance has stored them, and whether the others have the same data. */
 export function TablesPage() {
   const { members, self } = cluster.value!;
-  const peerInfo = useRows('PEER_INFO');
-  const contents = useRows('CONTENTS');
+  const filter = rowsFilter(currentSearch());
+  const peerInfo = useRows('PEER_INFO', filter ?? {});
+  const contents = useRows('CONTENTS', filter ?? {});
   return (
     <Page title="Tables">
       <p class="soft inline-name">
@@ -21,6 +24,7 @@ export function TablesPage() {
         <TokenForm needs="named-viewer" title="Sign in to see the rows, because they contain the addresses of peers" />
       ) : (
         <>
+          <FilterBar filter={filter} />
           <RowsCard of={peerInfo} purpose="The address of each peer">
             A peer has one row here, even if it has several contents. <code>id</code> is computed from host and port.{' '}
             <span class="hide-below-tablet">
@@ -38,5 +42,23 @@ export function TablesPage() {
         </>
       )}
     </Page>
+  );
+}
+
+/** @param filter undefined if the typed text is none */
+function FilterBar({ filter }: { filter: RowsFilter | undefined }) {
+  const search = currentSearch();
+  return (
+    <div class="rows-filter">
+      <ContentSearch label="Filter the rows" placeholder="Info hash, magnet link, address or id" />
+      {filter === undefined && (
+        <p role="status">
+          This is no info hash, address or id, so all rows are shown.{' '}
+          <a href={`/contents?search=${encodeURIComponent(search)}`}>Search the contents by name</a>
+        </p>
+      )}
+      {filter?.sha1?.length === 40 && <a href={`/contents/${filter.sha1}`}>Page of this content</a>}
+      {filter !== undefined && search !== '' && <a href="/tables">All rows</a>}
+    </div>
   );
 }

@@ -59,7 +59,7 @@ export function UserClients({ id }: { id: string }) {
 }
 
 function ClientTable({ id }: { id: string }) {
-  const cursors = useCursors(id, PAGE_SIZE);
+  const cursors = useCursors(`clients of ${id}`, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
   const path = `/api/v1/users/${id}/clients?limit=${PAGE_SIZE}&stale=true${after === undefined ? '' : `&after=${after}`}`;
   const { data, error, busy } = useResource(path, (signal) => getJson<Clients>(path, signal), commitIndex, isAged);

@@ -4,14 +4,13 @@ import { useCursors } from '../../api/use-cursors.ts';
 import { isAged, useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Card, StatTile, StatTiles } from '../../components/card.tsx';
-import { ContentSearch } from '../../components/content-search.tsx';
+import { ContentSearch, currentSearch } from '../../components/content-search.tsx';
 import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { ListAge } from '../../components/list-age.tsx';
 import { Page } from '../../components/page.tsx';
 import { formatCount } from '../../formatting/numbers.ts';
 import { commitIndex } from '../../live/cluster-live.ts';
-import { query } from '../../routing/router.ts';
 import { TOTALS_COLUMNS } from './totals-columns.tsx';
 import { UserBadge } from './user-badge.tsx';
 import { UsersRefusal } from './users-refusal.tsx';
@@ -74,7 +73,7 @@ function SiteTiles({ site }: { site: Site }) {
 }
 
 function UsersCard({ total }: { total: number }) {
-  const search = (query.value.get('search') ?? '').trim();
+  const search = currentSearch();
   const cursors = useCursors(search, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
   const fields = new URLSearchParams({
@@ -105,7 +104,7 @@ function UsersCard({ total }: { total: number }) {
           busy={busy}
           empty={data === undefined ? undefined : <NoUsers search={search} />}
         />
-        {rows.length > 0 && (
+        {(rows.length > 0 || first !== undefined) && (
           <Pager
             what="users"
             from={before + 1}

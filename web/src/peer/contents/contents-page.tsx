@@ -7,7 +7,7 @@ import { useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
-import { ContentSearch } from '../../components/content-search.tsx';
+import { ContentSearch, currentSearch } from '../../components/content-search.tsx';
 import { DataTable, Pager, type TableColumn, type TableSort } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { ListAge } from '../../components/list-age.tsx';
@@ -95,7 +95,7 @@ const COLUMNS: readonly TableColumn<Content>[] = [
 
 /** Everything shared in the network, with a download button for each content. */
 export function ContentsPage() {
-  const search = query.value.get('search') ?? '';
+  const search = currentSearch();
   const sort = readSort(query.value);
   const list = `search=${encodeURIComponent(search)}&sort=${sort.by}&order=${sort.order}`;
   const cursors = useCursors(list, PAGE_SIZE);

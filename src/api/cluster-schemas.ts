@@ -87,7 +87,7 @@ export const MemberSchema = z
     // Older instances do not send this field; newer ones may send other kinds of problems.
     problems: z.array(z.string()).default([]).meta({
       description:
-        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full, disk-slow, main-thread-hangs, no-room-to-copy, cannot-copy',
+        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full, disk-slow, main-thread-hangs, no-room-to-copy, cannot-copy, replaced',
     }),
     supportedLevel: count
       .nullable()

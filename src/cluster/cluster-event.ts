@@ -204,6 +204,8 @@ const PROBLEMS: Readonly<Record<MemberProblem, string>> = {
     'does not serve its API and pages because its main thread hangs: restart it if it does not recover',
   'no-room-to-copy': 'has no disk space for the copy of its data that another instance needs: free some space',
   'cannot-copy': 'cannot make the copy of its data that another instance needs: its log says why',
+  replaced:
+    'serves nobody, because a restore has replaced its cluster: `swarmkeeper status` says how to join the new one',
 };
 
 const RECOVERIES: Readonly<Record<MemberProblem, string>> = {
@@ -219,6 +221,7 @@ const RECOVERIES: Readonly<Record<MemberProblem, string>> = {
   'main-thread-hangs': 'serves its API and pages again',
   'no-room-to-copy': 'no longer lacks disk space for a copy of its data',
   'cannot-copy': 'no longer fails to copy its data',
+  replaced: 'has returned to its cluster, which still runs',
 };
 
 function afterLoss(ms: number | undefined): string {

@@ -144,6 +144,7 @@ export type MemberConnection = 'multicast' | 'unicast' | 'broker' | 'etcd';
  * - `main-thread-hangs`: the thread that serves the API and the pages is stalled.
  * - `no-room-to-copy`: as the master, it lacks the disk space for a snapshot that another member needs.
  * - `cannot-copy`: it cannot make that snapshot for another reason.
+ * - `replaced`: it started with the data of a cluster that a restore has replaced, so it serves nobody.
  */
 export type MemberProblem = (typeof MEMBER_PROBLEMS)[number];
 
@@ -161,6 +162,7 @@ export const MEMBER_PROBLEMS = [
   'main-thread-hangs',
   'no-room-to-copy',
   'cannot-copy',
+  'replaced',
 ] as const;
 
 export const MEMORY_LEVELS = ['enough', 'low', 'full'] as const;

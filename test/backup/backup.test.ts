@@ -67,14 +67,14 @@ test('a backup of any instance under load has everything that was acknowledged b
     }
     await announcing[Symbol.asyncDispose]();
     await running[Symbol.asyncDispose]();
-    await t.test('an instance that has lost the others still makes a backup, and says that it may lack changes', () =>
+    await t.test('an instance that has lost the others makes a backup only on request, and it is marked', () =>
       backUpSurvivor(cluster),
     );
   }
   for (const { file, least, most } of backups) {
     const dataDir = `${file}.data`;
     const { code, stderr } = await restore(file, dataDir);
-    assert.equal(code, 0, stderr);
+    assert.deepEqual([code, stderr], [0, '']);
     const network = testNetwork();
     const cluster = JSON.parse((await readFile(file, 'latin1')).split('\n')[0]).cluster;
     // The arguments of the network name another cluster.
@@ -102,9 +102,18 @@ async function backUpSurvivor(cluster: TestCluster): Promise<void> {
   for (const instance of [other, master]) await instance.stop('SIGKILL');
   await waitFor('it to miss the master', async () => (await new TrackerApi(survivor).cluster()).master === null);
   const file = join(folder.path, 'survivor');
-  const { code, stderr } = await runSwarmkeeper(['backup', file, '--tracker', `127.0.0.1:${survivor.clientPort}`]);
-  assert.equal(code, 0, stderr);
-  assert.match(stderr, /the cluster has no master, so the newest changes may be missing/);
+  const command = ['backup', file, '--tracker', `127.0.0.1:${survivor.clientPort}`];
+  const refused = await runSwarmkeeper(command);
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /no backup was made, because no majority .* add --without-majority/);
+  assert.equal(fs.existsSync(file), false);
+
+  const rescued = await runSwarmkeeper([...command, '--without-majority']);
+  assert.equal(rescued.code, 0, rescued.stderr);
+  assert.match(rescued.stderr, /it may lack acknowledged changes/);
+  const restored = await restore(file, `${file}.data`);
+  assert.equal(restored.code, 0, restored.stderr);
+  assert.match(restored.stderr, /this backup was made without a majority/);
 }
 
 test('a damaged or incomplete backup is refused, and no folder is created', async () => {

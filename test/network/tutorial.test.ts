@@ -16,7 +16,6 @@ import { Terminals } from './terminals.ts';
 const NAMES = ['one', 'two', 'three'];
 const MAX_WORDS = 900;
 const PAGE = readFileSync(join(ROOT, 'docs/operating/tutorial.md'), 'utf8');
-const ADVICE = /^warning: .*\n\n {2}(swarmkeeper .*)\n/m;
 const skip = otherUserMissing || missingForLan() || missingPrograms('mktorrent', 'aria2c');
 
 test('the tutorial is short', () => {
@@ -87,19 +86,11 @@ test("the tutorial's commands work for an ordinary user", { skip }, async () => 
   // 5 and 6. Make a backup, and restore it
   await machines.run('two', next());
   await Promise.all([replacement, ...others].map((each) => machines.interrupt(each)));
-  const restored = await up('two', /^Next: .*?`(.*?)`/m.exec(await machines.run('two', next()))![1]);
-  // Together, these two are a majority of the old cluster.
-  const stale = await Promise.all(['one', 'three'].map((name) => up(name, inText('swarmkeeper up --lan'))));
-  const joined = [];
-  for (const [i, name] of ['one', 'three'].entries()) {
-    await stale[i].until('its advice', () => ADVICE.test(stale[i].stdout));
-    const advice = await status(name);
-    assert.equal(advice.match(/^warning/gm)?.length, 1, advice);
-    // One machine follows `up`, and the other one `status`.
-    const [, command] = ADVICE.exec(i === 0 ? stale[i].stdout : advice)!;
-    await machines.interrupt(stale[i]);
-    joined.push(await up(name, command));
-  }
+  const advice = await machines.run('two', next());
+  const restored = await up('two', next());
+  const joining = (name: string) =>
+    new RegExp(`^ {2}${name}: .*\`(.*)\`$`, 'm').exec(advice)?.[1] ?? assert.fail(advice);
+  const joined = await Promise.all(['one', 'three'].map((name) => up(name, joining(name))));
   await allVote();
   assert.doesNotMatch(await status('three'), /warning/);
   await listed();

@@ -90,14 +90,17 @@ test('a machine with old data finds a cluster that was restored elsewhere with a
   await machines.run('a', 'swarmkeeper members remove b');
   await machines.interrupt(old);
 
-  // `up` does not start a restored backup by itself, but says so.
+  // A named folder comes before a restored backup, and stays the choice.
   const restored = await machines.run('a', 'swarmkeeper restore saved');
-  const again = await up('a');
-  const unused = /^warning: this is not the restored backup .* run `(.*)`/m.exec(again.stderr);
-  assert.equal(unused?.[1], /^Next: .*?`(.*?)`/m.exec(restored)![1]);
+  const again = await up('a', '--data .local/share/swarmkeeper/swarmkeeper');
+  const unused = await again.until('its warning', () =>
+    /^warning: this is not the restored backup in (\S+),/m.exec(again.stderr),
+  );
+  assert.ok(restored.startsWith(`${unused[1]} has the data`), restored);
   await machines.interrupt(again);
 
-  await machines.run('new', 'swarmkeeper restore saved');
+  const joining = `--member ${lan.host('new').address}:6968 --key-file cluster.key`;
+  assert.ok((await machines.run('new', 'swarmkeeper restore saved')).includes(joining));
   await up('new');
 
   const stale = await up('a');

@@ -1,8 +1,12 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { Tracker } from '../../tracker/tracker.ts';
+import { ApiError } from '../api-errors.ts';
 import { ErrorSchema } from '../schemas.ts';
 import type { ClusterRules } from './access/cluster-rules.ts';
+
+const NO_MAJORITY =
+  'no majority has confirmed that this instance has all changes; ask another instance, or add withoutMajority=true';
 
 /** `GET /api/v1/backup`. */
 export function backupRoute(tracker: Tracker, rules: ClusterRules): FastifyPluginAsyncZod {
@@ -14,6 +18,14 @@ export function backupRoute(tracker: Tracker, rules: ClusterRules): FastifyPlugi
         operationId: 'getBackup',
         tags: ['cluster'],
         summary: 'Download a backup of all data of the cluster; works at any instance',
+        querystring: z.object({
+          withoutMajority: z
+            .stringbool({ truthy: ['true'], falsy: ['false'] })
+            .optional()
+            .meta({
+              description: 'true: send the data of this instance even if no majority confirms that it is complete',
+            }),
+        }),
         response: {
           200: z
             .any()
@@ -23,8 +35,12 @@ export function backupRoute(tracker: Tracker, rules: ClusterRules): FastifyPlugi
       },
       // HEAD would make a backup too.
       exposeHeadRoute: false,
-      handler: async (_request, reply) => {
+      handler: async (request, reply) => {
         const { header, content } = await tracker.backup(rules.inForce.isClosed ?? true);
+        if (!header.complete && !request.query.withoutMajority) {
+          content.destroy();
+          throw new ApiError(503, 'NO_MAJORITY', NO_MAJORITY);
+        }
         const day = header.createdAt.slice(0, 10);
         return reply
           .type('application/octet-stream')

@@ -222,6 +222,11 @@ function problemOf(problem: string, member: Member, cluster: KnownCluster, track
         cause: 'cannot make the copy of its data that another instance needs to catch up',
         advice: phrase`its log says why. To let another instance make the copy, run ${stepDown(tracker)}`,
       };
+    case 'replaced':
+      return {
+        cause: 'serves nobody, because it has met a cluster that was restored from this one',
+        advice: phrase`run ${command('swarmkeeper status')} on its machine`,
+      };
     case 'memory-low':
       return { cause: 'has used most of its memory limit', advice: MORE_MEMORY };
     case 'memory-full':

@@ -5,6 +5,8 @@ import type { Launch } from '../launch-schemas.ts';
 import type { Member } from '../schemas.ts';
 import {
   commandInFolder,
+  folderName,
+  folderToJoin,
   instanceAlone,
   managerCommand,
   memberCommand,
@@ -15,11 +17,13 @@ import {
 } from './launch-commands.ts';
 import { command, type Phrase, phrase } from './phrase.ts';
 
+type Instance = Pick<Member, 'id' | 'address' | 'alive' | 'launch'>;
+
 /** Where a member listens for the other members. */
 export type MemberPlace = Pick<Member, 'address' | 'memberPort'> & { readonly clusterId?: string | undefined };
 
 /** Returns how to start a dead member. */
-export function howToStart(member: Member, members: readonly Member[]): Phrase {
+export function howToStart(member: Instance, members: readonly Instance[]): Phrase {
   const launch = launchBeside(member, members);
   if (!launch) {
     return phrase`on its machine, with the same command as before; for the Debian package, ${command('systemctl start swarmkeeper')}`;
@@ -34,7 +38,7 @@ export function howToStart(member: Member, members: readonly Member[]): Phrase {
 }
 
 /** Returns how to restart a living member. */
-export function howToRestart(member: Member, members: readonly Member[]): Phrase {
+export function howToRestart(member: Instance, members: readonly Instance[]): Phrase {
   const manager = member.launch?.manager;
   if (manager?.kind === 'kubernetes') return phrase`restart it with ${podCommand(manager, 'delete')}`;
   const restart = manager && managerCommand(manager, 'restart');
@@ -47,7 +51,7 @@ export function howToRestart(member: Member, members: readonly Member[]): Phrase
  * The caller must know that the cluster does not need this member.
  * @param target a member of that cluster. Without it, an instance that finds nobody might found a new one
  */
-export function howToEmpty(member: Member, members: readonly Member[], target: MemberPlace): Phrase {
+export function howToEmpty(member: Instance, members: readonly Instance[], target: MemberPlace): Phrase {
   const { launch } = member;
   if (!launch) return phrase`stop it, and start it with an empty data folder (${howToStart(member, members)})`;
   const { manager, up, data } = launch;
@@ -65,7 +69,7 @@ export function howToEmpty(member: Member, members: readonly Member[], target: M
 }
 
 /** Returns how to move all instances on a member's machine to another cluster. */
-export function howToChangeCluster(member: Member, target: MemberPlace): Phrase {
+export function howToChangeCluster(member: Instance, target: MemberPlace): Phrase {
   const restart = member.launch && restartWithoutData(member.launch, member.id);
   const asRoot = member.launch?.manager?.kind === 'systemd' ? ', in a root shell' : '';
   return restart ? phrase`on its machine${asRoot}, run ${restart}` : howToEmpty(member, [member], target);
@@ -81,20 +85,19 @@ export function howToRestore({ id, launch }: Member): Phrase {
     const place = launch.manager.kind.startsWith('systemd') ? '' : ' in a container that has its volume';
     return phrase`${restore(launch.data)}${place}, after you have moved that folder's content away`;
   }
-  const folder = newFolder(launch, 'restored', id);
+  const folder = newFolder(launch, folderName('restored', id));
   return phrase`${restore(folder)} and ${commandInFolder(launch, folder)}`;
 }
 
-function joinWithoutData({ id }: Member, launch: Launch, { address, memberPort, clusterId }: MemberPlace): Phrase {
+function joinWithoutData({ id }: Instance, launch: Launch, { address, memberPort, clusterId }: MemberPlace): Phrase {
   // Members that a broker connects have no port.
   const member = memberPort ? authority(address, memberPort) : undefined;
-  // A folder that is named after the new cluster cannot have the data of an earlier one. The first digits of its ID change slowly.
-  const folder = newFolder(launch, 'joined', clusterId?.slice(9) ?? id);
+  const folder = newFolder(launch, clusterId ? folderToJoin(clusterId) : folderName('joined', id));
   return commandInFolder(launch, folder, member);
 }
 
 /** `up` cannot start while some of its instances still run. */
-function launchBeside({ id, address, launch }: Member, members: readonly Member[]): Launch | null {
+function launchBeside({ id, address, launch }: Instance, members: readonly Instance[]): Launch | null {
   const hasNeighbour = members.some((other) => other.alive && other.id !== id && other.address === address);
   return launch && hasNeighbour ? instanceAlone(launch) : launch;
 }

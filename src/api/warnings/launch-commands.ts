@@ -51,6 +51,11 @@ export function instanceAlone(launch: Launch): Launch {
  * @param member HOST:PORT of a member whose cluster it must join; undefined if the folder has a cluster
  */
 export function commandInFolder(launch: Launch, folder: string, member?: string): Phrase {
+  return commandWith(launch, optionsInFolder(launch, folder, member));
+}
+
+/** Returns the options of that command. */
+export function optionsInFolder(launch: Launch, folder: string, member?: string): Launch['options'] {
   const { up } = launch;
   const joining = up === null ? '--join' : '--member';
   // `up` would make a new key in the new folder.
@@ -60,17 +65,22 @@ export function commandInFolder(launch: Launch, folder: string, member?: string)
   const kept = launch.options.filter(([flag]) => !replaced.includes(flag));
   // --member implies --lan.
   const lan = up?.isLan && !kept.some(([flag]) => flag === '--lan') ? [['--lan']] : [];
-  return commandWith(launch, [...lan, ...kept, ...added]);
+  return [...lan, ...kept, ...added];
 }
 
 /** Returns a folder that does not exist yet, where a plain `up --lan` finds it later; or else a placeholder. */
-export function newFolder({ up, isWindows }: Launch, purpose: 'joined' | 'restored', memberId: string): string {
-  return up?.home ? `${up.home}${isWindows ? '\\' : '/'}${folderName(purpose, memberId)}` : 'NEW-FOLDER';
+export function newFolder({ up, isWindows }: Launch, name: string): string {
+  return up?.home ? `${up.home}${isWindows ? '\\' : '/'}${name}` : 'NEW-FOLDER';
 }
 
 /** A new folder gives the instance a new ID, so the next advice names another folder. @param id a UUID */
 export function folderName(purpose: 'joined' | 'restored' | 'old', id: string): string {
   return `${purpose}-${id.replace(/\W/g, '').slice(0, 8)}`;
+}
+
+/** A folder that is named after the new cluster cannot have the data of an earlier one. The first digits of its ID change slowly. */
+export function folderToJoin(clusterId: string): string {
+  return folderName('joined', clusterId.slice(9));
 }
 
 /** Returns one command line that restarts a service of systemd with its databases moved into a new folder; undefined for other launches. */

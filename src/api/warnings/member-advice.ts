@@ -65,7 +65,7 @@ export function adviceWithoutMajority(cluster: KnownCluster, tracker: string): P
   const ahead = members.filter(({ alive, appliedIndex }) => alive && appliedIndex > own.appliedIndex);
   const best = ahead.toSorted((a, b) => b.appliedIndex - a.appliedIndex).at(0);
   const source = best === undefined ? tracker : authority(best.address, best.clientPort);
-  const backup = command(`swarmkeeper backup FILE --tracker ${source}`);
+  const backup = command(`swarmkeeper backup FILE --without-majority --tracker ${source}`);
   const survivor = best ?? own;
   return phrase`${restart}. If their data is permanently lost, run ${backup} on the machine of ${named(survivor)}, stop all instances, and make a new cluster there with ${howToRestore(survivor)}`;
 }
@@ -81,7 +81,7 @@ export function adviceForBadData(member: Member, cluster: KnownCluster, tracker:
   const { members, master } = cluster;
   const others = members.filter(({ id, alive, voter }) => alive && voter && id !== member.id);
   if (master === null || others.length < quorumOf(cluster)) {
-    return phrase`keep its data, because the cluster has no majority without it. Save the data with ${command(`swarmkeeper backup FILE --tracker ${tracker}`)}, and start or add other instances first`;
+    return phrase`keep its data, because the cluster has no majority without it. Save the data with ${command(`swarmkeeper backup FILE --without-majority --tracker ${tracker}`)}, and start or add other instances first`;
   }
   return howToEmpty(member, members, others.find(({ id }) => id === master) ?? others[0]);
 }

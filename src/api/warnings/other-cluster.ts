@@ -15,9 +15,10 @@ export function aboutSuccessor({ members, self, otherCluster: other }: KnownClus
   const keyFile = own.launch?.up?.keyFile ?? own.launch?.options.find(([flag]) => flag === '--key-file')?.[1];
   const giveKey = keyFile ? `copy that to ${keyFile}` : 'give it to this instance';
   const key = other.isUnmet ? `If the new cluster has another key, first ${giveKey}. ` : '';
+  const effect = own.problems.includes('replaced') ? ', so it serves nobody' : '';
   return {
     kind: 'replaced',
-    cause: phrase`${named(own)} belongs to an old cluster, and a new one with this name runs at ${other.address}`,
+    cause: phrase`${named(own)} belongs to an old cluster, and a new one with this name runs at ${other.address}${effect}`,
     advice: phrase`let this instance join it, unless it is only a trial. The old data is kept. ${key}${capitalized(howToChangeCluster(own, other))}`,
   };
 }
@@ -29,7 +30,7 @@ export function* aboutOtherCluster(cluster: KnownCluster): Iterable<ClusterWarni
   if (other?.relation === 'predecessor') {
     yield {
       kind: 'earlier-cluster',
-      cause: phrase`another cluster with this name runs at ${other.address}; it is the old one, and peers that search by multicast may use it`,
+      cause: phrase`another cluster with this name runs at ${other.address}; it is the old one, and peers that search by multicast do not find this one meanwhile`,
       advice: phrase`run ${command('swarmkeeper status')} on that machine, which says how to join this cluster`,
     };
   } else if (other && (other.isNamed || master === null)) {

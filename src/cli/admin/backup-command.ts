@@ -14,24 +14,34 @@ export function backupCommand() {
   return adminCommand('backup')
     .description('Save all data of a running cluster in one file, for `swarmkeeper restore`')
     .argument('<file>', 'New file; an existing one is never replaced')
+    .option(
+      '--without-majority',
+      "Save this instance's data even if no majority confirms that it is complete; for a cluster whose majority is lost",
+    )
     .option('--json', 'Print one JSON object')
     .addHelpText(
       'after',
       '\nExample:\n  swarmkeeper backup films.backup\n  swarmkeeper backup films.backup --tracker 192.0.2.1 --admin-token-file admin.token',
     )
-    .action(async (file, { json, ...options }) => {
+    .action(async (file, { json, withoutMajority = false, ...options }) => {
       checkNewFile(file);
       const { readBackupHeader, verifyBackup } = await import('../../tracker/db-manager/backup/read-backup.ts');
       const access = await AdminAccess.open(options);
-      const content = await access.ask((adminToken) =>
-        askFile(access.tracker, '/api/v1/backup', { adminToken, timeoutMs: COPY_MS }),
-      );
+      const path = `/api/v1/backup?withoutMajority=${withoutMajority}`;
+      const content = await access
+        .ask((adminToken) => askFile(access.tracker, path, { adminToken, timeoutMs: COPY_MS }))
+        .catch((error: CommandError) => Promise.reject(error.code === 'NO_MAJORITY' ? noMajority() : error));
+      const check = async (part: string) => {
+        await verifyBackup(part).catch(refuseDamaged);
+        // An instance of release 0.8.0 sends its data in any case.
+        if (!withoutMajority && !(await readBackupHeader(part)).header.complete) throw noMajority();
+      };
       // From now on there is a file to remove.
       const stopped = new AbortController();
       void stopSignal().then(() => stopped.abort());
       const { signal } = stopped;
       try {
-        await writeNewFile(file, content, { signal, check: (part) => verifyBackup(part).catch(refuseDamaged) });
+        await writeNewFile(file, content, { signal, check });
       } catch (cause) {
         if (signal.aborted) throw new CommandError('STOPPED', 'stopped before the backup was complete', { cause });
         if ((cause as NodeJS.ErrnoException).code !== 'ECONNRESET') throw cause;
@@ -39,13 +49,19 @@ export function backupCommand() {
       }
       const { header } = await readBackupHeader(file);
       const { size: bytes } = await stat(file);
+      const extent = header.complete ? 'all data' : "one instance's data";
       if (json) printJson({ event: 'backup', file, bytes, ...header });
-      else printLine(`${file} has all data of the cluster ${header.cluster} (${formatBytes(bytes)}).`);
-      if (header.complete) return;
-      printError(
-        'warning: the cluster has no master, so the newest changes may be missing if another instance has them',
-      );
+      else printLine(`${file} has ${extent} of the cluster ${header.cluster} (${formatBytes(bytes)}).`);
+      if (!header.complete) printError('warning: no majority has confirmed it, so it may lack acknowledged changes');
     });
+}
+
+function noMajority(): CommandError {
+  return new CommandError(
+    'NO_MAJORITY',
+    'no backup was made, because no majority has confirmed that this instance has all changes. `swarmkeeper status` says why. ' +
+      'Ask another instance, or add --without-majority if the majority is permanently lost',
+  );
 }
 
 /** The error of the check names a temporary file. @throws {CommandError} INCOMPLETE */

@@ -12,6 +12,8 @@ import { clusterName } from '../options/option-values.ts';
 import { formatCommand } from '../terminal/format-command.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
 
+const UNCONFIRMED = 'this backup was made without a majority, so it may lack changes that the cluster had acknowledged';
+
 export function restoreCommand() {
   return new Command('restore')
     .description('Make a new cluster from a backup. Creates the data folder of its first instance')
@@ -41,7 +43,10 @@ export function restoreCommand() {
       const usual = data === undefined && instance?.command === 'tracker' ? folderOfTracker(named) : named;
       const isTaken = data === undefined && obstacleIn(usual) !== undefined;
       const folder = isTaken ? join(named, folderName('restored', randomUUID())) : usual;
-      await restoreBackup(file, { folder, cluster });
+      const clusterId = await restoreBackup(file, { folder, cluster });
+      const { markToStart } = await import('../instance/restored-folders.ts');
+      const isMarked = markToStart(folder);
+      if (!header.complete) printError(`warning: ${UNCONFIRMED}`);
       if (instance !== undefined) for (const warning of warningsOf(instance, data)) printError(`warning: ${warning}`);
       if (json) {
         printJson({ ...header, event: 'restored', cluster, data: folder });
@@ -53,6 +58,9 @@ export function restoreCommand() {
       if (isTaken) {
         printLine(`The earlier data in ${usual} stays as it is. Stop the old cluster before you start the new one.`);
       }
+      if (isMarked && dirname(folder) === dataFolderOf({ cluster })) {
+        printLine('The next plain `up --lan` starts the restored data. If this was only a trial, delete its folder.');
+      }
       if (cluster !== header.cluster) printLine(`The new cluster is called ${cluster}.`);
       const owner = otherOwner(folder);
       if (owner !== undefined) {
@@ -60,7 +68,7 @@ export function restoreCommand() {
         printLine(`Only root can use it. To give it to the user who owns ${owner.path}, run \`${give}\`.`);
       }
       const { nextSteps } = await import('./restore-advice.ts');
-      for (const line of nextSteps({ folder, cluster, configured: instance })) printLine(line);
+      for (const line of nextSteps({ folder, cluster, clusterId, configured: instance })) printLine(line);
     });
 }
 

@@ -26,8 +26,8 @@ import { announceUrls } from './listening.ts';
 import type { Listening } from './listening-line.ts';
 import { storedOperatorToken } from './own-tokens.ts';
 import { RelatedClusterWatch } from './related-cluster-watch.ts';
+import { aboutUnusedRestores, removeMarks } from './restored-folders.ts';
 import { warnOfInterval } from './short-interval.ts';
-import { aboutUnusedRestores } from './unused-restores.ts';
 import { viewLines } from './view-lines.ts';
 
 export interface ClusterPlan {
@@ -122,6 +122,7 @@ class ClusterRun {
     if (this.#stopping) return;
     this.#launchInstances(peerPages === undefined ? [] : ['--peer-pages', new URL('/', peerPages).href]);
     await Promise.all(this.#instances.map((instance) => this.#start(instance)));
+    removeMarks(this.#plan.launch);
     this.#welcome();
     warnOfInterval(this.#plan);
     for (const warning of unusedRestores) printError(`warning: ${warning}`);

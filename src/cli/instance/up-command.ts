@@ -25,7 +25,7 @@ import {
   sharedFlagsOf,
 } from './instance-options.ts';
 import { freeMemberPort, type Invitation, lanHost, otherHosts, ownKeyFile } from './lan-cluster.ts';
-import { launchToRepeat } from './launch/last-up.ts';
+import { optionsToAdd } from './launch/last-up.ts';
 import { ownLaunch } from './launch/own-launch.ts';
 import { checkAddresses, checkBrokers } from './member-network.ts';
 import { type ClusterPlan, type PeerPlan, runCluster } from './run-cluster.ts';
@@ -66,6 +66,7 @@ function declare() {
       '\nInstance n uses the client port PORT + n - 1 and the data folder DATA/n; a single instance uses DATA itself.\n' +
         'The peer uses the folders of `swarmkeeper peer`, or DATA/peer if you give --data.\n' +
         'On a machine that has joined a cluster, --lan alone returns to that cluster, with the options of the last start.\n' +
+        'After `swarmkeeper restore`, it starts the restored data.\n' +
         'If this machine fails, the whole cluster fails. To survive that, use --lan and add two more machines.\n' +
         '\nExample:\n  swarmkeeper up --lan\n  swarmkeeper up --instances 3 --port 6969',
     );
@@ -96,23 +97,23 @@ function hasKey({ keyFile }: UpOptions): boolean {
   return keyFile !== undefined || Boolean(process.env[KEY_VARIABLE]);
 }
 
-/** Adds the options of the last start, if `up --lan` needs them to return to its cluster. @throws as `launchToRepeat` */
+/** Adds the options of the last start, if `up --lan` needs them to return to its cluster. @throws as `optionsToAdd` */
 async function withLastOptions(invocation: Invocation): Promise<Invocation> {
   const { command } = invocation;
   const options = optionsOf(command);
   if (!options.lan || options.member) return invocation;
   const isGiven = (name: string) => command.getOptionValueSource(name) === 'cli';
   const folder = dataFolderOf(options);
-  const last = launchToRepeat({
+  const needed = optionsToAdd({
     folder,
     hasData: isGiven('data'),
     hasCluster: isGiven('cluster'),
     hasKey: hasKey(options),
   });
-  if (last === undefined) return invocation;
+  if (needed.length === 0) return invocation;
   const replaced = command.options.filter((option) => isGiven(option.attributeName())).map(({ long }) => long);
   if (hasKey(options)) replaced.push('--key-file');
-  const added = last.options.filter(([flag]) => !replaced.includes(flag)).flat();
+  const added = needed.filter(([flag]) => !replaced.includes(flag)).flat();
   if (!options.json && added.length > 0) printLine(`Using the options of the last start: ${formatCommand(added)}`);
   const again = withHomePaths(withConfigOption(declare())).copyInheritedSettings(command as Command);
   const typed = [...invocation.typed, ...added];

@@ -161,7 +161,10 @@ test('without a majority, advises a backup of the living member that has the mos
   const dead = { alive: false, appliedIndex: 9n };
   const cluster = clusterOf(dead, dead, { voter: false, appliedIndex: 7n, clientPort: 7777 });
   const [warning] = clusterWarnings({ ...cluster, master: null });
-  assert.match(warning, /`swarmkeeper backup FILE --tracker 127\.0\.0\.1:7777`.*`swarmkeeper restore FILE/);
+  assert.match(
+    warning,
+    /`swarmkeeper backup FILE --without-majority --tracker 127\.0\.0\.1:7777`.*`swarmkeeper restore FILE/,
+  );
 });
 
 test('a member that was never heard may run with another key', () => {

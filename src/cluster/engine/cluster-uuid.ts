@@ -19,9 +19,13 @@ export function newClusterId(unixTimeMs = Date.now()): ClusterId {
  * whoever sees both IDs knows which cluster replaces the other. It is the later one even if this machine's clock is behind.
  */
 export function successorId(original: ClusterId, unixTimeMs = Date.now()): ClusterId {
-  const foundedAtMs = Number.parseInt(original.replace('-', '').slice(0, TIME_DIGITS), 16);
-  const fresh = newClusterId(Math.max(unixTimeMs, foundedAtMs + 1));
+  const fresh = newClusterId(Math.max(unixTimeMs, foundedAtMs(original) + 1));
   return fresh.slice(0, FAMILY_START) + original.slice(FAMILY_START);
+}
+
+/** Returns the Unix time at which a cluster was founded, by its founder's clock. */
+export function foundedAtMs(cluster: ClusterId): number {
+  return Number.parseInt(cluster.replace('-', '').slice(0, TIME_DIGITS), 16);
 }
 
 /** Returns true if cluster `a` was restored after `b` was founded, from a backup of `b` or of a cluster that `b` replaced. */

@@ -30,6 +30,7 @@ import {
 import { OtherClusters } from './other-clusters.ts';
 import { MAX_LAUNCH_LENGTH } from './profile-codec.ts';
 import { ProfileFile } from './profile-file.ts';
+import { Replacement } from './replacement.ts';
 import { RoundTrips } from './round-trips.ts';
 
 export interface MemberWatchOptions {
@@ -78,6 +79,7 @@ export class MemberWatch {
   readonly #profileFile: ProfileFile;
   readonly #faultTolerance: FaultTolerance;
   readonly #others = new OtherClusters(() => performance.now());
+  readonly #replacement = new Replacement();
   readonly #roundTrips: RoundTrips;
   #hasWarnedOfForeignMember = false;
   #over = false;
@@ -154,7 +156,22 @@ export class MemberWatch {
 
   /** Returns another cluster with the same name; undefined if none is in reach. */
   otherCluster(own: ClusterId | undefined): OtherCluster | undefined {
-    return this.#others.describe(own, this.#options.transport.foreignMember);
+    return this.#replacement.successor ?? this.#others.describe(own, this.#options.transport.foreignMember);
+  }
+
+  /** True while this instance must serve nobody; see `Replacement`. */
+  get isReplaced(): boolean {
+    return this.#replacement.successor !== undefined;
+  }
+
+  /** Brings `isReplaced` up to date. Call it in each round of chores. */
+  lookForSuccessor(own: ClusterId | undefined): void {
+    if (this.#replacement.hasStarted) return;
+    const other = this.#others.describe(own, this.#options.transport.foreignMember);
+    const living = this.view().filter(({ state }) => state === 'alive');
+    const keepalives = [this.#options.describe(), ...living.map(({ keepalive }) => keepalive)];
+    const hasMaster = keepalives.some((each) => each?.role === 'master');
+    this.#replacement.look(other, hasMaster, this.#options.now());
   }
 
   /** Brings the profiles of the members up to date, and looks for an instance that is in the wrong cluster. Call it before each status. */

@@ -142,7 +142,7 @@ export class EtcdEngine implements LogEngine {
       self: this.#self,
       end: this.#end,
       lease: () => this.#lease.id,
-      isFit: () => this.#isServing,
+      isFit: () => this.#isServing && !this.#members.isReplaced,
       answerUntil: (until) => this.#answerUntil(until),
       onChange: () => this.#masterChanged(),
       onTerm: (record) => this.#received(record),
@@ -246,7 +246,8 @@ export class EtcdEngine implements LogEngine {
   }
 
   propose(proposals: readonly Proposal[]): void {
-    if (this.#isOver) this.#server.reject(proposals, { code: 'NOT_MASTER', master: undefined });
+    if (this.#isOver || this.#members.isReplaced)
+      this.#server.reject(proposals, { code: 'NOT_MASTER', master: undefined });
     else this.#writer.propose(proposals);
   }
 
@@ -351,12 +352,17 @@ export class EtcdEngine implements LogEngine {
     this.#isServing = this.#serving.look(this.#server.beats, at);
     const problems = [...this.#space.problems, ...this.#server.problems];
     if (!this.#isServing) problems.unshift('not-serving');
+    this.#members.lookForSuccessor(this.identity.clusterUuid);
+    if (this.#members.isReplaced) {
+      problems.push('replaced');
+      this.#answerUntil(0);
+    }
     if (this.#health.say(problems, at)) {
       this.#isStatusOld = true;
       this.#events.problems(this.identity.member, problems, at);
     }
     const hasStalled = this.#serving.hasStalledFor(graceOf(this.#options.electionTimeoutMs));
-    if (hasStalled && this.#mastership.isMaster && at >= this.#handOverAt) {
+    if ((hasStalled || this.#members.isReplaced) && this.#mastership.isMaster && at >= this.#handOverAt) {
       this.#handOverAt = at + HAND_OVER_PAUSE_MS;
       void this.#handOver();
     }
@@ -393,7 +399,8 @@ export class EtcdEngine implements LogEngine {
     this.#events.compared(status, now());
   }
 
-  #answerUntil(until: number): void {
+  #answerUntil(leaseUntil: number): void {
+    const until = this.#members.isReplaced ? 0 : leaseUntil;
     this.#server.answerUntil(BigInt(Math.floor(until * NANOSECONDS_PER_MS)));
     // Clients report that they serve when they hear of the mastership, so tell them again once they may answer.
     if (until > 0 && !this.#mayAnswer) this.#isStatusOld = true;

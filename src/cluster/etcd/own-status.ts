@@ -119,9 +119,9 @@ export class OwnStatus {
     );
   }
 
-  /** True if etcd has been silent for so long that nobody knows who is the master. */
+  /** True if etcd has been silent for so long that nobody knows who is the master, or if this instance must serve nobody. */
   get #isCutOff(): boolean {
-    return this.#options.contact.lostMs > CUT_OFF_MS;
+    return this.#options.contact.lostMs > CUT_OFF_MS || this.#options.members.isReplaced;
   }
 }
 

@@ -13,9 +13,10 @@ const FIRST_TERM = 1;
  * Instances that join get a snapshot, because the log does not have these entries.
  * @param folder must not contain a log
  * @param original the cluster whose data the state machine has, if that is known
+ * @returns the ID of the new cluster
  * @throws {StorageError | LogFailedError}
  */
-export function foundAlone(folder: string, cluster: string, index: number, original?: ClusterId): void {
+export function foundAlone(folder: string, cluster: string, index: number, original?: ClusterId): ClusterId {
   const store = LogStore.open(folder, cluster);
   try {
     const { member } = store.identity;
@@ -31,6 +32,7 @@ export function foundAlone(folder: string, cluster: string, index: number, origi
       hardState: { term: FIRST_TERM, vote: undefined },
       reset: { base: { index, term: index === 0 ? 0 : FIRST_TERM, membership }, keepLater: false },
     });
+    return id;
   } finally {
     store.close();
   }

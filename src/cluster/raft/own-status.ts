@@ -55,14 +55,14 @@ export class OwnStatus {
 
   /** Returns what the other members hear from this one. */
   keepalive(): Keepalive {
-    const { stored, name, tables } = this.#options;
+    const { stored, name, members, tables } = this.#options;
     const core = this.#options.core();
     const commitIndex = core?.commitIndex ?? stored.base.index;
     const { index, hash } = tables() ?? { index: commitIndex, hash: '' };
     return {
       name,
       clientPort: this.clientPort,
-      role: core?.role ?? 'learner',
+      role: members.isReplaced ? 'candidate' : (core?.role ?? 'learner'),
       term: core?.term ?? stored.hardState.term,
       commitIndex,
       appliedIndex: index,
@@ -85,7 +85,7 @@ export class OwnStatus {
       memberPort: transport.port,
       launch: members.launch,
       rules: members.rules,
-      master: core?.master ?? null,
+      master: members.isReplaced ? null : (core?.master ?? null),
       byOrder: core?.byOrder ?? false,
       earlierCluster: id === undefined ? undefined : members.earlierCluster(id),
       otherCluster: members.otherCluster(id),

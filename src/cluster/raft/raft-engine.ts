@@ -224,7 +224,7 @@ export class RaftEngine implements LogEngine {
   }
 
   propose(proposals: readonly Proposal[]): void {
-    if (this.#core === undefined || this.#over) {
+    if (this.#core === undefined || this.#over || this.#members.isReplaced) {
       this.#server.reject(proposals, { code: 'NOT_MASTER', master: undefined });
       return;
     }
@@ -392,6 +392,8 @@ export class RaftEngine implements LogEngine {
     const core = this.#core;
     const problems = core ? this.#ownHealth.look(core, this.#server.beats, at) : [];
     if (this.#options.transport.peers().some((peer) => this.#levels.isTooNew(peer))) problems.push('old-program');
+    this.#members.lookForSuccessor(this.#cluster);
+    if (this.#members.isReplaced) problems.push('replaced');
     problems.push(...this.#server.problems, ...this.#transfers.problems);
     if (!this.#health.say(problems, at)) return;
     this.#statusChanged = true;
@@ -448,7 +450,7 @@ export class RaftEngine implements LogEngine {
   }
 
   #showLease(core: Core, at: number): void {
-    const until = core.leaseUntil(at);
+    const until = this.#members.isReplaced ? 0 : core.leaseUntil(at);
     if (until === Number.POSITIVE_INFINITY) this.#server.answerUntil(ANSWER_FOREVER);
     else this.#server.answerUntil(until > 0 ? BigInt(Math.floor(until * NANOSECONDS_PER_MS)) : 0n);
   }
@@ -462,6 +464,8 @@ export class RaftEngine implements LogEngine {
           this.#persist(effect);
           break;
         case 'send':
+          // A replaced member only listens, so it helps neither to elect a master nor to keep one.
+          if (this.#members.isReplaced) break;
           // A message that cannot be sent now counts as lost. The core sends it again if necessary.
           this.#options.transport.send(effect.message.to, kindOf(effect.message), encodeMessage(effect.message));
           if (this.#options.logger.writes('debug'))

@@ -6,12 +6,13 @@ import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../../../test/harness/start-swarmkeeper.ts';
 import type { Launch } from '../../../api/launch-schemas.ts';
 import { launchOf, launchOfUp } from '../../../api/testing/launches.ts';
-import { newFolder } from '../../../api/warnings/launch-commands.ts';
+import { folderName, newFolder } from '../../../api/warnings/launch-commands.ts';
 import { encodeProfiles } from '../../../cluster/engine/profile-codec.ts';
 import { PROFILES_FILE } from '../../../cluster/engine/profile-file.ts';
 import { nextSteps } from '../../admin/restore-advice.ts';
 import { holdsPeer } from '../instance-folders.ts';
-import { launchToRepeat, type PlainUp } from './last-up.ts';
+import { markToStart, removeMarks } from '../restored-folders.ts';
+import { launchToRepeat, optionsToAdd, type PlainUp } from './last-up.ts';
 import { pastLaunches } from './past-launches.ts';
 
 async function machine(t: TestContext) {
@@ -78,7 +79,7 @@ test('`restore` names the way in which the machine ran the old cluster', async (
   const { root, ran } = await machine(t);
   const folder = join(root, 'new');
   const cluster = 'a-cluster-of-this-test';
-  const next = () => nextSteps({ folder, cluster, configured: undefined })[0];
+  const next = () => nextSteps({ folder, cluster, clusterId: randomUUID(), configured: undefined })[0];
   assert.match(next(), /up --lan --cluster \S+ --data \S+new`, or with `.* tracker /);
 
   const options = [
@@ -103,9 +104,36 @@ test("another user's folder suggests no command", { skip: process.platform === '
   assert.equal(pastLaunches([home], owner).length, 1);
 });
 
+test('a plain up --lan starts the backup that was restored last, until any folder has run', async (t) => {
+  const { home, ran, founded } = await machine(t);
+  const keyFile = join(home, 'cluster.key');
+  const added = (hasData = false) => optionsToAdd({ folder: home, hasData, hasCluster: false, hasKey: false });
+  const restored = (seconds: number) => {
+    const folder = join(home, folderName('restored', randomUUID()));
+    ran(folder);
+    assert.ok(markToStart(folder));
+    utimesSync(join(folder, 'starts-next'), seconds, seconds);
+    return folder;
+  };
+  founded();
+  writeFileSync(keyFile, '');
+  ran(join(home, folderName('restored', randomUUID())));
+  assert.deepEqual(added(), [], 'a trial of an earlier release has no mark');
+
+  const newest = restored(2);
+  restored(1);
+  assert.deepEqual(added().slice(-2), [
+    ['--key-file', keyFile],
+    ['--data', newest],
+  ]);
+  assert.deepEqual(added(true), []);
+  removeMarks(launchOfUp({ folder: home }));
+  assert.deepEqual(added(), []);
+});
+
 test('the peer stays in its folders when a repair gives the instance a new one', () => {
   for (const purpose of ['joined', 'restored'] as const) {
-    const folder = newFolder(launchOfUp({ home: '/d' }), purpose, randomUUID());
+    const folder = newFolder(launchOfUp({ home: '/d' }), folderName(purpose, randomUUID()));
     assert.deepEqual([holdsPeer(folder, '/d'), holdsPeer(folder, '/other')], [false, true]);
   }
   assert.ok(holdsPeer('/d/joined', '/d'));

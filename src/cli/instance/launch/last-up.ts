@@ -1,13 +1,15 @@
-// Lets a plain `up --lan` return to the cluster that this machine was last a member of.
+// Lets a plain `up --lan` return to the cluster that this machine was last a member of, or start one that was restored since.
 
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Launch } from '../../../api/launch-schemas.ts';
-import { KEY_FILE, sameCommand } from '../../../api/warnings/launch-commands.ts';
+import { KEY_FILE, optionsInFolder, sameCommand } from '../../../api/warnings/launch-commands.ts';
 import { plainText } from '../../../api/warnings/phrase.ts';
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import { CommandError } from '../../command-error.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
 import { hasInstances } from '../instance-folders.ts';
+import { forRestoredData, restoreToStart } from '../restored-folders.ts';
 import { programName } from './own-launch.ts';
 import { pastLaunches, withChildren } from './past-launches.ts';
 
@@ -19,6 +21,20 @@ export interface PlainUp {
   /** Whether the user has named the cluster. */
   readonly hasCluster: boolean;
   readonly hasKey: boolean;
+}
+
+/** Returns the options that this `up --lan` needs beside its own. @throws as `launchToRepeat` */
+export function optionsToAdd(plain: PlainUp): Launch['options'] {
+  const { folder, hasData, hasKey } = plain;
+  const restored = hasData ? undefined : restoreToStart(folder);
+  if (restored === undefined) return launchToRepeat(plain)?.options ?? [];
+  const last = lastUpIn(withChildren(folder));
+  if (last !== undefined) {
+    if (!hasKey) requireKeyFile(last);
+    return optionsInFolder(forRestoredData(last), restored);
+  }
+  const keyFile = join(folder, KEY_FILE);
+  return [...(existsSync(keyFile) ? [['--key-file', keyFile]] : []), ['--data', restored]];
 }
 
 /**
@@ -33,14 +49,17 @@ export function launchToRepeat(plain: PlainUp): Launch | undefined {
     return undefined;
   }
   const { keyFile, folder: lastFolder } = last.up!;
-  if (!hasKey && keyFile === null) {
-    throw new CommandError(
-      'NO_KEY',
-      `the cluster in ${lastFolder} had its key in ${KEY_VARIABLE}; set that again, or give the key with --key-file FILE`,
-    );
-  }
+  if (!hasKey) requireKeyFile(last);
   const isFounder = keyFile === join(folder, KEY_FILE) && !last.options.some(([flag]) => flag === '--member');
   return lastFolder === folder && (hasKey || isFounder) ? undefined : last;
+}
+
+function requireKeyFile({ up }: Launch): void {
+  if (up?.keyFile !== null) return;
+  throw new CommandError(
+    'NO_KEY',
+    `the cluster in ${up.folder} had its key in ${KEY_VARIABLE}; set that again, or give the key with --key-file FILE`,
+  );
 }
 
 function lastUpIn(folders: readonly string[]): Launch | undefined {

@@ -2,6 +2,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Launch } from '../../../api/launch-schemas.ts';
 import { parseLaunch } from '../../../api/parse-launch.ts';
+import type { MemberProfile } from '../../../cluster/engine/profile-codec.ts';
 import { PROFILES_FILE, readProfiles } from '../../../cluster/engine/profile-file.ts';
 import { numberedFolders } from '../instance-folders.ts';
 
@@ -10,6 +11,8 @@ export interface PastLaunch {
   readonly launch: Launch;
   /** True if the folder is no longer where the instance had it. */
   readonly isMoved: boolean;
+  /** The members of its cluster, the instance itself first. */
+  readonly profiles: readonly MemberProfile[];
 }
 
 /**
@@ -36,8 +39,9 @@ function launchIn(folder: string, trustedUid?: number): (PastLaunch & { readonly
   try {
     const { uid, mtimeMs } = statSync(join(folder, PROFILES_FILE));
     const owners = [process.getuid?.() ?? uid, trustedUid];
-    const launch = owners.includes(uid) ? parseLaunch(readProfiles(folder)?.at(0)?.launch) : null;
-    return launch === null ? undefined : { launch, isMoved: launch.data !== folder, writtenAt: mtimeMs };
+    const profiles = owners.includes(uid) ? (readProfiles(folder) ?? []) : [];
+    const launch = parseLaunch(profiles.at(0)?.launch);
+    return launch === null ? undefined : { launch, isMoved: launch.data !== folder, profiles, writtenAt: mtimeMs };
   } catch {
     // It is no data folder, or that of another user.
     return undefined;

@@ -16,7 +16,7 @@ const TEMPORARY_STATE = /^swarmkeeper-share-\w{6}$/;
 const OWN_ENTRIES = [
   /^(?:peer|get|versions|hashes|torrents|by-machine|(?:trackers|machines)\.json|machine\.db.*)$/,
   // An instance's. Each file may have a journal or an unfinished copy beside it.
-  /^(?:snapshots|restoring|starts-closed|(?:(?:tracker|log|etcd)\.db|(?:swarmkeeper-run|member-profiles|calendar)\.json|operator\.token).*)$/,
+  /^(?:snapshots|restoring|starts-closed|starts-next|(?:(?:tracker|log|etcd)\.db|(?:swarmkeeper-run|member-profiles|calendar)\.json|operator\.token).*)$/,
 ];
 /** The files that those entries hold for the user. */
 const FOR_THE_USER = /^(?:(?:by-machine\/[^/]+\/)?peer\/(?:uploads|downloads)(?:\/|$)|torrents\/)/;

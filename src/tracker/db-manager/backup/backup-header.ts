@@ -23,7 +23,7 @@ const HeaderSchema = z.object({
   program: z.string(),
   /** The last log entry that the tables include. */
   appliedIndex: z.int().nonnegative(),
-  /** False if there was no master, so that changes may be missing that other instances have. */
+  /** False if no majority has confirmed it, so that changes may be missing that other instances have. */
   complete: z.boolean(),
   /** True if the cluster shut out the default viewers. The restored one then does so too. */
   closed: z.boolean().optional(),

@@ -29,10 +29,11 @@ export interface RestoreOptions {
 /**
  * Creates the data folder of an instance that is alone in a new cluster and has the data of a backup. Other instances can then join it.
  * The folder gets its files only when they are complete and on the disk.
+ * @returns the ID of the new cluster
  * @throws {BackupError} if the backup or the folder cannot be used; nothing has changed then
  * @throws {StorageError} if writing fails; the folder is as before
  */
-export async function restoreBackup(path: string, { folder, cluster }: RestoreOptions): Promise<BackupHeader> {
+export async function restoreBackup(path: string, { folder, cluster }: RestoreOptions): Promise<string> {
   await verifyBackup(path);
   const { header, bytes: headBytes } = await readBackupHeader(path);
   const isNew = claim(folder);
@@ -42,7 +43,7 @@ export async function restoreBackup(path: string, { folder, cluster }: RestoreOp
     const copy = join(building, 'backup.db');
     await unpackFile(path, (await stat(path)).size, copy, headBytes);
     restoreTables(join(building, TABLES_FILE), copy, header);
-    foundAlone(building, cluster ?? header.cluster, header.appliedIndex, header.clusterId);
+    const clusterId = foundAlone(building, cluster ?? header.cluster, header.appliedIndex, header.clusterId);
     for (const name of FILES) requireCheckpoint(join(building, name));
     if (header.closed) writeFileSync(join(folder, CLOSED_MARK), '', { mode: PRIVATE_FILE });
     // In this order, an interruption leaves a folder that an instance refuses. It never starts with only a part of the data.
@@ -50,7 +51,7 @@ export async function restoreBackup(path: string, { folder, cluster }: RestoreOp
     rmSync(building, { recursive: true });
     syncFolder(folder);
     if (isNew) syncFolder(dirname(folder));
-    return { ...header, cluster: cluster ?? header.cluster };
+    return clusterId;
   } catch (error) {
     undo(folder, isNew);
     throw explained(error, path, header);

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { parseInfoHashList } from '../../src/cli/options/info-hash-list.ts';
 import { decodeUserText } from '../../src/runtime/files/user-text.ts';
+import { parseInfoHashList } from '../../src/tracker/base/info-hash-list.ts';
 import { anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** A file with info-hashes that an administrator imports. */
 export const infoHashLists: Target = {
   name: 'info-hash-lists',
-  covers: ['cli/options/info-hash-list.ts', 'runtime/files/user-text.ts'],
+  covers: ['tracker/base/info-hash-list.ts', 'runtime/files/user-text.ts'],
   refusals: [],
   tokens: ['\n', '\r', '\0', '\r\n', '#', '"', ',', '\ufeff'],
   sample: (random) =>
@@ -20,8 +19,7 @@ export const infoHashLists: Target = {
     ),
   check(input) {
     const list = parseInfoHashList(decodeUserText(input));
-    for (const sha1 of list.infoHashes) assert.equal(parseInfoHash(sha1).length, 20);
-    const again = parseInfoHashList([...list.infoHashes].join('\n'));
+    const again = parseInfoHashList(Buffer.from(list.infoHashes).toString('hex').replace(/.{40}/g, '$&\n'));
     assert.deepEqual([again.infoHashes, again.duplicates, again.badLines], [list.infoHashes, 0, 0]);
   },
 };

@@ -37,6 +37,12 @@ export const logBatches: Target = {
         () => writer.forget(hash, 0),
         () => writer.admissionMode(random.integer(0, 2)),
         () => writer.admission(random.pick([OP_ADMISSION_ADD, OP_ADMISSION_REMOVE]), random.integer(1, 2), hash),
+        () => writer.network(random.pick(['192.0.2.0/24', '2001:db8::/32']), random.integer(0, 1) === 1),
+        () => {
+          const [isFirst, isLast] = [random.integer(0, 1) === 1, random.integer(0, 1) === 1];
+          const operations = Buffer.concat([Uint8Array.of(OP_ADMISSION_ADD, 1), hash]);
+          writer.draft({ draft: random.integer(1, 2), isFirst, isLast, operations });
+        },
         () => writer.secret(exactBytes(random, 16)),
       ])();
     }

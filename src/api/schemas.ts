@@ -11,8 +11,6 @@ export * from './inspection-schemas.ts';
 /** Maximum number of contents, sha1s or peers on a page. */
 export const MAX_PAGE = 1_000;
 export const DEFAULT_PAGE = 100;
-/** Maximum number of sha1s in one change of an admission list. */
-export const MAX_ADMISSION_CHANGE = 1_000;
 /** Longest cursor that a client may send, characters. */
 const MAX_CURSOR = 128;
 
@@ -107,31 +105,6 @@ export const ContentDetailSchema = ContentSchema.extend({
 }).meta({ id: 'ContentDetail' });
 export type ContentDetail = z.infer<typeof ContentDetailSchema>;
 
-// ---- Admission ----
-
-export const AdmissionModeSchema = z.enum(['open', 'allow', 'deny'], { error: 'must be open, allow or deny' });
-export const AdmissionListSchema = z.enum(['allow', 'deny'], { error: 'must be allow or deny' });
-
-export const AdmissionSchema = z
-  .object({
-    mode: AdmissionModeSchema.meta({
-      description:
-        '`open` admits every content, `allow` only those on the allow-list, `deny` all except those on the deny-list',
-    }),
-    sha1s: z.array(Sha1Schema),
-    next: z.string().nullable(),
-  })
-  .meta({ id: 'Admission' });
-export type Admission = z.infer<typeof AdmissionSchema>;
-
-export const AdmissionModeChangeSchema = z.strictObject({ mode: AdmissionModeSchema });
-export const AdmissionListChangeSchema = z.strictObject({
-  sha1s: z
-    .array(Sha1Schema, { error: 'must be a list of sha1s' })
-    .min(1, { error: 'must name at least one sha1' })
-    .max(MAX_ADMISSION_CHANGE, { error: `must name at most ${MAX_ADMISSION_CHANGE} sha1s; split the change` }),
-});
-
 // ---- Queries ----
 
 const limit = (byDefault: number) =>
@@ -144,7 +117,6 @@ const limit = (byDefault: number) =>
     .meta({ description: 'Maximum number of items on the page' });
 
 export const Sha1ParamsSchema = z.object({ sha1: Sha1Schema });
-export const ListParamsSchema = z.object({ list: AdmissionListSchema });
 
 /** Longest `search`, characters: names have at most 255 bytes. */
 export const MAX_SEARCH = 255;
@@ -189,4 +161,3 @@ export const ContentsQuerySchema = z.object({
   stale: StaleSchema,
 });
 export const PeersQuerySchema = z.object({ after: CursorSchema, limit: limit(MAX_PAGE), stale: StaleSchema });
-export const AdmissionQuerySchema = PageQuerySchema.extend({ list: AdmissionListSchema });

@@ -63,8 +63,8 @@ export const COMMANDS = {
   },
   admission: {
     heading: TRACKER,
-    summary: 'Choose which contents the tracker serves',
-    load: async () => (await import('./admin/admission-command.ts')).admissionCommand(),
+    summary: 'Choose which contents and networks the tracker serves',
+    load: async () => (await import('./admin/admission/admission-command.ts')).admissionCommand(),
   },
   site: {
     heading: TRACKER,

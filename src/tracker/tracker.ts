@@ -1,13 +1,23 @@
 import type { ClusterEvent } from '../cluster/cluster-event.ts';
 import type { ClusterStatus } from '../cluster/replicated-log.ts';
 import type { Certificate } from '../net/tls/certificate.ts';
-import type { AdmissionChange, AdmissionPage, AdmissionQuery } from './base/admission.ts';
+import type {
+  AdmissionChange,
+  AdmissionPage,
+  AdmissionQuery,
+  AdmissionSummary,
+  Impact,
+  ImportPlan,
+  ImportResult,
+  NetworkPeers,
+} from './base/admission.ts';
 import type { Configuration, SourceLimits } from './base/configuration.ts';
 import type { HandedConnection, TrackerHttpRequest, WebSocketRequest } from './base/connections.ts';
 import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from './base/content-queries.ts';
 import type { CounterName } from './base/counter-names.ts';
 import type { Obstacle } from './base/health.ts';
 import type { DownloadCounts, Outcome } from './base/messages/forward-messages.ts';
+import type { PackedHashes } from './base/packed-hashes.ts';
 import type { Backup } from './db-manager/backup/backups.ts';
 import type { DumpFormat } from './db-manager/dumps/dump-formats.ts';
 import type { Gzipped } from './db-manager/dumps/gzip-parts.ts';
@@ -81,8 +91,21 @@ export interface Tracker {
   /** Resolves once this instance has applied every change that was acknowledged before. Rejects with the code NOT_MASTER. */
   readBarrier(): Promise<void>;
   admission(query: AdmissionQuery): Promise<AdmissionPage>;
-  /** Replicates the change and resolves once it is durable. Rejects with the codes of `ReplicatedLog.propose`. */
+  /**
+   * Replicates the change and resolves once it is durable. Rejects with the codes of `ReplicatedLog.propose`,
+   * ADMISSION_LIST_FULL and OLD_MEMBERS.
+   */
   changeAdmission(change: AdmissionChange): Promise<void>;
+  /**
+   * Does the same for a list of any length, and can also reject with the code OVERLOADED.
+   * @param hashes each once, in ascending order
+   */
+  importList(plan: ImportPlan, hashes: PackedHashes): Promise<ImportResult>;
+  admissionSummary(): Promise<AdmissionSummary>;
+  /** Returns which peers a change would shut out. It changes nothing. */
+  impactOf(change: AdmissionChange): Promise<Impact>;
+  /** Returns the networks with the most peers, the largest first. */
+  busiestNetworks(): Promise<NetworkPeers[]>;
   /**
    * Makes a backup of the data. It includes every change acknowledged before the call if there is a master. Rejects with the codes
    * BACKUP_RUNNING, DISK_FULL and IN_USE.

@@ -3,65 +3,138 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { serve } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
+import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { ANSWER_MS } from '../../src/tracker/db-manager/tables/db-manager.ts';
+import { MAX_LISTED } from '../../src/tracker/base/admission.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { startCluster } from '../harness/start-cluster.ts';
-import { runSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { type SwarmkeeperInstance, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
+import { LAST_RELEASE, programOf } from '../upgrades/releases.ts';
+import { admission } from './command.ts';
 
 const COUNT = 100_000;
 
-test(`imports ${COUNT} info-hashes through a slave while the master is killed, and reports duplicates and bad lines`, async (t) => {
+const randomSha1s = (count: number): string[] =>
+  randomBytes(20 * count)
+    .toString('hex')
+    .match(/.{40}/g)!;
+const sizeAt = async (instance: SwarmkeeperInstance) => (await new TrackerApi(instance).admissionSummary()).sizes.allow;
+
+test('an import through a slave takes effect whole although the master is killed halfway', async () => {
   await using folder = await temporaryFolder();
   const file = join(folder.path, 'contents.txt');
-  const sha1s = Array.from({ length: COUNT }, () => randomBytes(20).toString('hex'));
-  const lines = ['# contents', ...sha1s, sha1s[7].toUpperCase(), 'not an info-hash'];
+  const sha1s = randomSha1s(COUNT);
+  const lines = ['# contents', 'info_hash', ...sha1s, sha1s[7].toUpperCase(), 'not an info-hash'];
   await writeFile(file, lines.join('\n'));
   await using cluster = await startCluster();
   const master = await cluster.master();
   const [slave] = await cluster.slaves();
-  const run = async (...args: string[]) => {
-    const at = `127.0.0.1:${slave.clientPort}`;
-    const { code, stdout, stderr } = await runSwarmkeeper(['admission', ...args, '--json', '--tracker', at]);
-    return { code, stderr, last: stdout === '' ? undefined : JSON.parse(stdout.trim().split('\n').at(-1)!) };
-  };
 
-  const startedAt = performance.now();
-  const importing = run('import', file);
-  const api = new TrackerApi(slave);
-  await waitFor('the import to begin', async () => (await api.admission('allow')).sha1s.length > 0);
+  const batches = () => new TrackerApi(master).metric('batches_applied_total');
+  const before = await batches();
+  const importing = admission(slave, 'import', file);
+  while ((await batches()) < before + 2);
   await master.stop('SIGKILL');
+  const sizes = new Set([await sizeAt(slave)]);
+  await waitFor('the list', async () => sizes.add(await sizeAt(slave)).has(COUNT));
+  assert.deepEqual(sizes.difference(new Set([0, COUNT])), new Set());
   const first = await importing;
-  t.diagnostic(`the import took ${Math.round(performance.now() - startedAt)} ms`);
   assert.equal(first.code, 1, 'a bad line is reported, although the rest is imported');
   assert.match(first.stderr, new RegExp(`no info-hash on line ${lines.length}; everything else was imported`));
 
-  await writeFile(file, sha1s.slice(1_500).join('\n'));
-  const counts = { added: 0, removed: 1_500, listed: COUNT - 1_500, duplicates: 0, badLines: 0 };
-  const second = await run('import', file, '--replace');
-  assert.equal(second.code, 0, second.stderr);
-  assert.deepEqual(second.last, { event: 'imported', list: 'allow', mode: 'open', ...counts });
+  await writeFile(file, sha1s.slice(15_000).join('\n'));
+  const counts = {
+    size: COUNT - 15_000,
+    added: 0,
+    removed: 15_000,
+    listed: COUNT - 15_000,
+    duplicates: 0,
+    badLines: 0,
+  };
+  const second = await admission(slave, 'import', file, '--replace');
+  assert.deepEqual(second.events, [{ event: 'imported', list: 'allow', mode: 'open', ...counts }]);
 
   await writeFile(file, `${sha1s[0]}\n<html>`);
-  const refused = await run('import', file, '--replace');
-  assert.equal(refused.code, 1);
+  const refused = await admission(slave, 'import', file, '--replace');
   assert.match(refused.stderr, /With --replace, that could remove contents by mistake, so nothing was changed/);
-  assert.equal((await run('mode', 'allow')).code, 0);
-  assert.equal((await api.admission('allow')).mode, 'allow');
-  assert.equal((await run('mode', 'closed')).code, 2);
+  assert.equal((await admission(slave, 'mode', 'closed')).code, 2);
+
+  const returned = await cluster.restart(cluster.instances.indexOf(master));
+  await cluster.agree();
+  assert.equal(await sizeAt(returned), counts.size);
 });
 
-test('an import waits for an instance whose tables are behind', async (t) => {
+test('a full list can replace another, and a longer one changes nothing', async () => {
   await using folder = await temporaryFolder();
-  const [file, sha1] = [join(folder.path, 'contents.txt'), 'a'.repeat(40)];
-  await writeFile(file, sha1);
-  const behind = JSON.stringify({ error: { code: 'TABLES_BEHIND', message: 'the tables are out of date' } });
-  const { url, asked } = await serve(t, (_, response) => {
-    if (asked.length === 1) setTimeout(() => response.writeHead(503).end(behind), ANSWER_MS + 100);
-    else response.end(JSON.stringify({ mode: 'allow', sha1s: [sha1], next: null }));
+  const file = join(folder.path, 'contents.txt');
+  await using tracker = await startSwarmkeeper();
+  const imported = async (count: number, ...args: string[]) => {
+    await writeFile(file, randomSha1s(count).join('\n'));
+    return await admission(tracker, 'import', file, ...args);
+  };
+  assert.equal((await imported(MAX_LISTED - 1)).code, 0);
+  assert.match((await imported(2)).stderr, /would have 1048577 info-hashes.*nothing was changed/);
+  assert.match((await imported(MAX_LISTED + 1, '--replace')).stderr, /more than 1048576 info-hashes/);
+  const [{ added, removed, size }] = (await imported(MAX_LISTED, '--replace')).events;
+  assert.deepEqual([added, removed, size], [MAX_LISTED, MAX_LISTED - 1, MAX_LISTED]);
+  const oneMore = await new TrackerApi(tracker).request('POST', '/api/v1/admission/allow', { sha1s: randomSha1s(1) });
+  assert.equal(oneMore.status, 409);
+});
+
+test('no instance of a new cluster serves a content before the allow-list of one of them is in force', async () => {
+  await using folder = await temporaryFolder();
+  await using instances = new AsyncDisposableStack();
+  const file = join(folder.path, 'allowed.txt');
+  const [unlisted, ...listed] = randomSha1s(COUNT);
+  await writeFile(file, listed.join('\n'));
+  const network = testNetwork();
+  const ports = freePorts(3);
+  const started = ports.map(async (port, number) => {
+    const args = [
+      '--port',
+      String(port),
+      '--expect',
+      '3',
+      '--name',
+      `i${number}`,
+      ...(number === 0 ? ['--allow-list', file] : []),
+    ];
+    return instances.use(await startSwarmkeeper({ network, args }));
   });
-  const { code, stdout, stderr } = await runSwarmkeeper(['admission', 'import', file, '--tracker', new URL(url).host]);
-  assert.equal(code, 0, stderr);
-  assert.match(stdout, /1 were on it already/);
+  const firstReplies = ports.map(async (port) => {
+    for (const end = performance.now() + 60_000; performance.now() < end; ) {
+      const reply = await httpAnnounce(port, announceQuery(parseInfoHash(unlisted), 1)).then(() => 'served', String);
+      if (/served|does not serve/.test(reply)) return reply;
+    }
+  });
+  const [, other] = await Promise.all(started);
+  for (const reply of await Promise.all(firstReplies)) assert.match(String(reply), /does not serve/);
+  const blocked = await admission(other, 'remove', listed[0]);
+  assert.match(blocked.stderr, /i0 replaces the allow-list with .*allowed\.txt/);
+});
+
+test(`beside ${LAST_RELEASE.version}, a small import works, and a large one or a blocked network changes nothing`, async () => {
+  await using folder = await temporaryFolder();
+  const file = join(folder.path, 'contents.txt');
+  const network = testNetwork();
+  await using old = await startSwarmkeeper({
+    network,
+    program: await programOf(LAST_RELEASE),
+    args: ['--name', 'old'],
+  });
+  await using upgraded = await startSwarmkeeper({ network, args: ['--name', 'new', '--expect', '2'] });
+  const sha1s = randomSha1s(6_000).sort();
+  await writeFile(file, sha1s.slice(0, 3).join('\n'));
+  await waitFor(
+    'the instance to join',
+    async () => (await new TrackerApi(upgraded).request('GET', '/readyz')).status === 200,
+  );
+  assert.equal((await admission(upgraded, 'import', file, '--list', 'deny')).code, 0);
+  await writeFile(file, sha1s.join('\n'));
+  assert.match((await admission(upgraded, 'import', file, '--list', 'deny')).stderr, /upgrade every member/);
+  assert.match((await admission(upgraded, 'block', '192.0.2.0/24')).stderr, /upgrade every member/);
+  assert.deepEqual(await new TrackerApi(old).admission('deny'), { mode: 'deny', sha1s: sha1s.slice(0, 3), next: null });
 });

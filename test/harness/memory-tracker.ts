@@ -3,12 +3,14 @@ import { digestOf } from '../../src/api/access/tokens.ts';
 import type { ClusterEvent, Happening } from '../../src/cluster/cluster-event.ts';
 import type { ClusterStatus, MemberStatus } from '../../src/cluster/replicated-log.ts';
 import { LATENCY_BUCKETS } from '../../src/runtime/latency.ts';
-import type {
-  AdmissionChange,
-  AdmissionList,
-  AdmissionMode,
-  AdmissionPage,
-  AdmissionQuery,
+import {
+  type AdmissionChange,
+  type AdmissionList,
+  type AdmissionMode,
+  type AdmissionPage,
+  type AdmissionQuery,
+  type ImportPlan,
+  modeAfterAdding,
 } from '../../src/tracker/base/admission.ts';
 import { DEFAULTS } from '../../src/tracker/base/configuration.ts';
 import type { HandedConnection, TrackerHttpRequest } from '../../src/tracker/base/connections.ts';
@@ -24,6 +26,7 @@ import { COUNTERS, type CounterName } from '../../src/tracker/base/counter-names
 import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { findDelay, findObstacle, type Obstacle } from '../../src/tracker/base/health.ts';
 import type { DownloadCounts, Outcome } from '../../src/tracker/base/messages/forward-messages.ts';
+import type { PackedHashes } from '../../src/tracker/base/packed-hashes.ts';
 import { formatBackupHeader } from '../../src/tracker/db-manager/backup/backup-header.ts';
 import type { Backup } from '../../src/tracker/db-manager/backup/backups.ts';
 import { type DumpFormat, formatDump } from '../../src/tracker/db-manager/dumps/dump-formats.ts';
@@ -112,6 +115,7 @@ export class MemoryTracker implements Tracker {
   readonly httpLatency = new Float64Array(LATENCY_BUCKETS);
   readonly diskLatency = new Float64Array(LATENCY_BUCKETS);
   stepDowns = 0;
+  #networks = new Set<string>();
   #mode: AdmissionMode = 'open';
   #index = 0n;
   readonly #statusListeners = new Set<(status: ClusterStatus) => void>();
@@ -332,7 +336,7 @@ export class MemoryTracker implements Tracker {
 
   async admission({ list, after, limit }: AdmissionQuery): Promise<AdmissionPage> {
     const { items, next } = page([...this.#lists[list]], after, limit);
-    return { mode: this.#mode, sha1s: items, next };
+    return { mode: this.#mode, sha1s: items, names: {}, next };
   }
 
   async readBarrier(): Promise<void> {
@@ -342,12 +346,36 @@ export class MemoryTracker implements Tracker {
   async changeAdmission(change: AdmissionChange): Promise<void> {
     if (this.failChangesWith !== undefined) throw this.failChangesWith;
     this.#index++;
-    if ('mode' in change) {
-      this.#mode = change.mode;
-      return;
-    }
+    if ('mode' in change) this.#mode = change.mode;
+    if ('blockNetworks' in change) this.#networks = this.#networks.union(new Set(change.blockNetworks));
+    if ('unblockNetworks' in change) this.#networks = this.#networks.difference(new Set(change.unblockNetworks));
+    if (!('list' in change)) return;
     for (const sha1 of change.add ?? []) this.#lists[change.list].add(sha1);
     for (const sha1 of change.remove ?? []) this.#lists[change.list].delete(sha1);
+    if (change.add?.length) this.#mode = modeAfterAdding(change.list, this.#mode);
+  }
+
+  async importList({ list, action, setsMode }: ImportPlan, hashes: PackedHashes) {
+    const given = new Set(Buffer.from(hashes).toString('hex').match(/.{40}/g));
+    const listed = this.#lists[list];
+    const add = action === 'remove' ? [] : [...given.difference(listed)];
+    const remove = { add: [], remove: [...listed.intersection(given)], replace: [...listed.difference(given)] }[action];
+    await this.changeAdmission({ list, add, remove });
+    if (setsMode) this.#mode = list;
+    return { added: add.length, removed: remove.length, size: listed.size, mode: this.#mode };
+  }
+
+  async admissionSummary() {
+    const sizes = { allow: this.#lists.allow.size, deny: this.#lists.deny.size };
+    return { mode: this.#mode, sizes, blockedNetworks: [...this.#networks] };
+  }
+
+  async impactOf() {
+    return { contents: 0, peers: 0 };
+  }
+
+  async busiestNetworks() {
+    return [];
   }
 
   async answerHttp(request: TrackerHttpRequest): Promise<Outcome> {

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import type { z } from 'zod';
+import { AdmissionSchema, AdmissionSummarySchema } from '../../src/api/admission-schemas.ts';
 import {
-  type Admission,
-  AdmissionSchema,
   type Cluster,
   ClusterSchema,
   type ContentDetail,
@@ -83,8 +82,16 @@ export class TrackerApi {
     return { ...first, peers };
   }
 
-  admission(list: AdmissionList): Promise<Admission> {
-    return this.#get(`/api/v1/admission?list=${list}&limit=1000`, AdmissionSchema);
+  admission(list: AdmissionList) {
+    return this.#get(`/api/v1/admission?list=${list}&limit=1000`, AdmissionSchema.partial({ names: true }));
+  }
+
+  admissionSummary() {
+    return this.#get('/api/v1/admission/summary', AdmissionSummarySchema);
+  }
+
+  blockNetworks(...networks: string[]): Promise<void> {
+    return this.#change('POST', '/api/v1/admission/networks', { networks });
   }
 
   setAdmissionMode(mode: AdmissionMode): Promise<void> {

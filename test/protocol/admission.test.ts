@@ -38,10 +38,12 @@ onBothWays((tracker) => {
     const [listed, denied, other] = [newInfoHash(), newInfoHash(), newInfoHash()];
     await api.addToList('allow', listed);
     await api.addToList('deny', denied);
-    for (const infoHash of [listed, denied, other]) await isServed(tracker(), infoHash);
+    for (const infoHash of [listed, other]) await isServed(tracker(), infoHash);
+    await isRefused(tracker(), denied);
 
     await api.setAdmissionMode('allow');
     await isServed(tracker(), listed);
+    await api.addToList('allow', denied);
     for (const infoHash of [denied, other]) await isRefused(tracker(), infoHash);
 
     await api.setAdmissionMode('deny');

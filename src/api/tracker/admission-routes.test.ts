@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { LogFailedError, NotMasterError, UncertainError } from '../../cluster/replicated-log.ts';
-import { AdmissionSchema, ErrorSchema, MAX_ADMISSION_CHANGE } from '../schemas.ts';
+import { AdmissionSchema, MAX_ADMISSION_CHANGE } from '../admission-schemas.ts';
+import { ErrorSchema } from '../schemas.ts';
 import { operatorsAppOf } from '../testing/test-app.ts';
 
 const sha1Of = (n: number) => n.toString(16).padStart(40, '0');
@@ -21,9 +22,9 @@ test('changes the admission lists and mode, and returns the lists in pages', asy
   assert.equal(mode.statusCode, 204);
 
   const page = AdmissionSchema.parse((await app.inject('/api/v1/admission?list=deny&limit=1')).json());
-  assert.deepEqual(page, { mode: 'deny', sha1s: [sha1Of(1)], next: sha1Of(1) });
+  assert.deepEqual(page, { mode: 'deny', sha1s: [sha1Of(1)], names: {}, next: sha1Of(1) });
   const rest = AdmissionSchema.parse((await app.inject(`/api/v1/admission?list=deny&after=${page.next}`)).json());
-  assert.deepEqual(rest, { mode: 'deny', sha1s: ['ab'.repeat(20)], next: null });
+  assert.deepEqual(rest, { mode: 'deny', sha1s: ['ab'.repeat(20)], names: {}, next: null });
   const allowed = AdmissionSchema.parse((await app.inject('/api/v1/admission?list=allow')).json());
   assert.deepEqual(allowed.sha1s, []);
 });
@@ -74,4 +75,34 @@ test('returns 503 and the reason if the log does not accept a change', async () 
     assert.equal(reply.statusCode, 503);
     assert.deepEqual(ErrorSchema.parse(reply.json()).error, { code, message: reason.message });
   }
+});
+
+test('imports a text of any type whole, or changes nothing', async () => {
+  const tracker = new MemoryTracker();
+  await using app = await operatorsAppOf(tracker);
+  const send = (action: string, payload: string, headers = {}) =>
+    app.inject({ method: 'POST', url: `/api/v1/admission/allow/import?action=${action}`, headers, payload });
+  const form = { 'content-type': 'application/x-www-form-urlencoded' };
+  const many = Array.from({ length: 2 * MAX_ADMISSION_CHANGE }, (_, n) => sha1Of(n)).join('\n');
+  assert.deepEqual((await send('add', many, form)).json(), { added: 2_000, removed: 0, size: 2_000, mode: 'open' });
+  for (const bad of ['', '# nothing', 'ERROR: no connection', `${sha1Of(1)}\n${sha1Of(2).slice(1)}`]) {
+    const reply = await send('replace', bad, { 'content-type': 'text/plain' });
+    assert.equal(reply.statusCode, 400, bad);
+    assert.match(reply.json().error.message, /^nothing was changed/);
+  }
+  assert.deepEqual((await send('replace', sha1Of(5))).json(), { added: 0, removed: 1_999, size: 1, mode: 'open' });
+});
+
+test('stores each network in one notation, and refuses other text', async () => {
+  const tracker = new MemoryTracker();
+  await using app = await operatorsAppOf(tracker);
+  const send = (method: 'POST' | 'DELETE', ...networks: string[]) =>
+    app.inject({ method, url: '/api/v1/admission/networks', payload: { networks } });
+  assert.equal((await send('POST', '192.0.2.7/24', ' 2001:DB8:0::1/32', '::ffff:198.51.100.1')).statusCode, 204);
+  assert.equal((await send('DELETE', '192.0.2.255/24')).statusCode, 204);
+  for (const bad of ['', '192.0.2.0/33', 'example.org', '192.0.2/24']) {
+    assert.match((await send('POST', '10.0.0.0/8', bad)).json().error.message, /networks\.1 must be an address/);
+  }
+  const { blockedNetworks } = (await app.inject('/api/v1/admission/summary')).json();
+  assert.deepEqual(blockedNetworks, ['2001:db8::/32', '198.51.100.1/32']);
 });

@@ -1,14 +1,21 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
+import { followedListOf } from '../../tracker/base/admission.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import {
   AdmissionListChangeSchema,
   AdmissionModeChangeSchema,
   AdmissionQuerySchema,
   AdmissionSchema,
-  ErrorSchema,
+  AdmissionSummarySchema,
+  BusiestNetworksSchema,
+  ImpactSchema,
   ListParamsSchema,
-} from '../schemas.ts';
+  NetworksChangeSchema,
+  PreviewedChangeSchema,
+} from '../admission-schemas.ts';
+import { ErrorSchema } from '../schemas.ts';
+import { importRoute } from './import-route.ts';
 
 const CHANGE_REPLIES = {
   204: z.void().meta({ description: 'The change is durable' }),
@@ -19,6 +26,8 @@ const CHANGE_REPLIES = {
 
 export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
   return async (app) => {
+    await app.register(importRoute(tracker));
+
     app.route({
       method: 'GET',
       url: '/api/v1/admission',
@@ -30,9 +39,84 @@ export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
         response: { 200: AdmissionSchema, 400: ErrorSchema },
       },
       handler: async (request) => {
-        const { list, after, limit } = request.query;
-        const page = await tracker.admission(after === undefined ? { list, limit } : { list, after, limit });
+        const page = await tracker.admission(request.query);
         return { ...page, sha1s: [...page.sha1s] };
+      },
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/admission/summary',
+      schema: {
+        operationId: 'getAdmissionSummary',
+        tags: ['admission'],
+        summary: 'Get the admission mode, the sizes of the lists, and the blocked networks',
+        response: { 200: AdmissionSummarySchema },
+      },
+      handler: async () => {
+        const summary = await tracker.admissionSummary();
+        const followed = tracker.status().members.flatMap(({ name, launch }) => {
+          const file = followedListOf(launch);
+          return file === undefined ? [] : { instance: name, ...file };
+        });
+        return { ...summary, blockedNetworks: [...summary.blockedNetworks], followed };
+      },
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/admission/busiest-networks',
+      schema: {
+        operationId: 'getBusiestNetworks',
+        tags: ['admission'],
+        summary: 'Get the networks with the most peers: /24 for IPv4, and /48 for IPv6',
+        response: { 200: BusiestNetworksSchema },
+      },
+      handler: async () => ({ networks: await tracker.busiestNetworks() }),
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/admission/preview',
+      schema: {
+        operationId: 'previewAdmissionChange',
+        tags: ['admission'],
+        summary: 'Count the contents and peers that a change would shut out, without making it',
+        body: PreviewedChangeSchema,
+        response: { 200: ImpactSchema, 400: ErrorSchema },
+      },
+      handler: ({ body }) => tracker.impactOf(body),
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/admission/networks',
+      schema: {
+        operationId: 'blockNetworks',
+        tags: ['admission'],
+        summary: 'Refuse the announces of networks in every mode, and remove their peers',
+        body: NetworksChangeSchema,
+        response: CHANGE_REPLIES,
+      },
+      handler: async ({ body: { networks } }, reply) => {
+        await tracker.changeAdmission({ blockNetworks: networks });
+        return reply.status(204).send();
+      },
+    });
+
+    app.route({
+      method: 'DELETE',
+      url: '/api/v1/admission/networks',
+      schema: {
+        operationId: 'unblockNetworks',
+        tags: ['admission'],
+        summary: 'Remove networks from the blocked ones',
+        body: NetworksChangeSchema,
+        response: CHANGE_REPLIES,
+      },
+      handler: async ({ body: { networks } }, reply) => {
+        await tracker.changeAdmission({ unblockNetworks: networks });
+        return reply.status(204).send();
       },
     });
 
@@ -42,7 +126,7 @@ export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
       schema: {
         operationId: 'setAdmissionMode',
         tags: ['admission'],
-        summary: 'Admit all contents, only those on the allow-list, or all except those on the deny-list',
+        summary: 'Choose which lists are in force',
         body: AdmissionModeChangeSchema,
         response: CHANGE_REPLIES,
       },
@@ -59,6 +143,7 @@ export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
         operationId: 'addToAdmissionList',
         tags: ['admission'],
         summary: 'Add contents to the allow-list or the deny-list',
+        description: 'Adding to the deny-list changes the mode `open` to `deny`.',
         params: ListParamsSchema,
         body: AdmissionListChangeSchema,
         response: CHANGE_REPLIES,

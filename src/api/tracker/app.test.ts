@@ -235,9 +235,12 @@ test('describes every route of the API in the OpenAPI document', async () => {
     Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
   );
   assert.deepEqual(operations.filter((operation) => !operation.startsWith('HEAD')).sort(), [
+    'DELETE /api/v1/admission/networks',
     'DELETE /api/v1/admission/{list}',
     'DELETE /api/v1/cluster/members/{id}',
     'GET /api/v1/admission',
+    'GET /api/v1/admission/busiest-networks',
+    'GET /api/v1/admission/summary',
     'GET /api/v1/backup',
     'GET /api/v1/caller',
     'GET /api/v1/clients',
@@ -260,7 +263,10 @@ test('describes every route of the API in the OpenAPI document', async () => {
     'GET /api/v1/users/{id}/clients',
     'GET /healthz',
     'GET /readyz',
+    'POST /api/v1/admission/networks',
+    'POST /api/v1/admission/preview',
     'POST /api/v1/admission/{list}',
+    'POST /api/v1/admission/{list}/import',
     'POST /api/v1/cluster/step-down',
     'POST /api/v1/site',
     'POST /api/v1/site/contents',

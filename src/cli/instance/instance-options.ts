@@ -3,6 +3,7 @@ import { isAbsolute, join, resolve } from 'node:path';
 import type { CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { type MemberKey, readMemberKey, SECOND_KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
 import { isLoopback } from '../../net/address.ts';
+import type { FollowedList } from '../../tracker/base/admission.ts';
 import { commandWith, flagOf, formatValue, type ValuesOf } from '../options/flags.ts';
 import { INSTANCE_FLAGS, TRACKER_FLAGS } from '../options/instance-flags.ts';
 import { allValuesOf, ownInvocation } from '../options/invocation.ts';
@@ -116,4 +117,9 @@ export function dataFolderOf({
   if (data !== undefined) return resolve(data);
   const base = process.env.XDG_DATA_HOME ?? '';
   return join(isAbsolute(base) ? base : join(homedir(), '.local', 'share'), 'swarmkeeper', cluster);
+}
+
+export function followedListIn({ allowList, denyList }: SingleInstanceOptions): FollowedList | undefined {
+  if (denyList !== undefined) return { list: 'deny', path: denyList };
+  return allowList === undefined ? undefined : { list: 'allow', path: allowList };
 }

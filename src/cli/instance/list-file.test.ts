@@ -1,27 +1,20 @@
 import assert from 'node:assert/strict';
-import fs, { appendFileSync, closeSync, linkSync, openSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
+import { appendFileSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { temporaryFolder } from '../../../test/harness/start-swarmkeeper.ts';
 import { NotMasterError } from '../../cluster/replicated-log.ts';
-import { loadNative } from '../../net/platform.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import type { AdmissionList } from '../../tracker/base/admission.ts';
 import { ListFollower, QUIET_WAIT_MS, readFollowedList } from './list-file.ts';
-import { ListFileWatch, LOOK_MS, SETTLE_MS } from './list-file-watch.ts';
+import { LOOK_MS, SETTLE_MS } from './list-file-watch.ts';
 
 const [A, B, C] = ['a', 'b', 'c'].map((digit) => digit.repeat(40));
-
-const native = await loadNative(() => import('./list-file-writers.ts'));
-const skip = native === undefined && 'needs the system calls of Linux';
 
 interface Setting {
   readonly tracker?: MemoryTracker;
   readonly list?: AdmissionList;
-  readonly seesWriters?: boolean;
   /** Runs before the file is first read, and between that and the follower's start. */
   beforeRead?(path: string): void;
   afterRead?(path: string): void;
@@ -35,7 +28,7 @@ async function trackerWith(list: AdmissionList, add: string[]): Promise<MemoryTr
 }
 
 async function follow(t: TestContext, text: string, setting: Setting = {}) {
-  const { tracker = new MemoryTracker(), list = 'allow', seesWriters = false } = setting;
+  const { tracker = new MemoryTracker(), list = 'allow' } = setting;
   t.mock.timers.enable({ apis: ['setInterval'] });
   const folder = await temporaryFolder();
   const stop = new AbortController();
@@ -50,20 +43,19 @@ async function follow(t: TestContext, text: string, setting: Setting = {}) {
   const logger = { answer: say, warn: say, error: say };
   utimesSync(path, 1, 1);
   setting.beforeRead?.(path);
-  const file = readFollowedList(path, list);
+  const file = await readFollowedList({ path, list });
   setting.afterRead?.(path);
-  const watch = new ListFileWatch(path, seesWriters ? new native!.FileWriters(path) : undefined);
-  const follower = new ListFollower(file, watch, tracker, logger, stop.signal);
+  const follower = new ListFollower(file, tracker, logger, stop.signal);
   await follower.begun;
   const listed = async () => {
     const { mode, sha1s } = await tracker.admission({ list, limit: 10 });
     return [mode, ...sha1s];
   };
   const listedAfter = async (ms: number) => {
-    await nextTurn();
+    await follower.idle;
     for (let passedMs = 0; passedMs < ms; passedMs += LOOK_MS) {
       t.mock.timers.tick(LOOK_MS);
-      await nextTurn();
+      await follower.idle;
     }
     return await listed();
   };
@@ -71,51 +63,37 @@ async function follow(t: TestContext, text: string, setting: Setting = {}) {
 }
 
 for (const list of ['allow', 'deny'] as const) {
-  test(`an open file only adds to the ${list}-list, however long it takes, and despite SIGHUP`, { skip }, async (t) => {
-    const { path, follower, said, listedAfter } = await follow(t, `${A}\n${B}\n`, { list, seesWriters: true });
-    const fd = openSync(path, 'w');
-    assert.deepEqual(await listedAfter(2 * SETTLE_MS), [list, A, B]);
-    writeFileSync(fd, `${C}\n${A.slice(0, 9)}`);
-    follower.refresh();
-    assert.deepEqual(await listedAfter(2 * SETTLE_MS), [list, A, B, C]);
-    writeFileSync(fd, `${A.slice(9)}\n`);
+  test(`a file that is written in place adds to the ${list}-list immediately, and removes on SIGHUP`, async (t) => {
+    const { path, follower, listedAfter } = await follow(t, `${A}\n${B}\n`, { list });
+    writeFileSync(path, `${C}\n${A.slice(0, 9)}`);
     assert.deepEqual(await listedAfter(2 * LOOK_MS), [list, A, B, C]);
-    for (const line of said.slice(1)) assert.match(line, /is still being written/);
-    closeSync(fd);
-    assert.deepEqual(await listedAfter(LOOK_MS), [list, A, C]);
-    writeFileSync(path, '');
-    assert.deepEqual(await listedAfter(2 * LOOK_MS), [list]);
+    appendFileSync(path, `${A.slice(9)}\n`);
+    assert.deepEqual(await listedAfter(SETTLE_MS), [list, A, B, C]);
+    follower.refresh();
+    assert.deepEqual(await listedAfter(0), [list, A, C]);
   });
 }
 
-for (const seesWriters of native ? [true, false] : [false]) {
-  const writer = seesWriters ? 'a visible writer' : 'an invisible writer';
-
-  for (const isNew of [true, false]) {
-    test(`a ${isNew ? 'first start admits' : 'restart removes'} nothing while ${writer} exports`, async (t) => {
-      const tracker = isNew ? new MemoryTracker() : await trackerWith('allow', [A, B]);
-      let fd = -1;
-      const beforeRead = (path: string) => {
-        fd = openSync(path, 'w');
-      };
-      const { follower, listedAfter } = await follow(t, '', { tracker, seesWriters, beforeRead });
-      assert.deepEqual(await listedAfter(4 * LOOK_MS), isNew ? ['allow'] : ['allow', A, B]);
-      writeFileSync(fd, A);
-      closeSync(fd);
-      follower.refresh();
-      assert.deepEqual(await listedAfter(0), ['allow', A]);
-    });
-  }
-
-  test(`half a list is not used if ${writer} finishes while the instance starts`, async (t) => {
-    const tracker = await trackerWith('allow', [A, B]);
-    const afterRead = (path: string) => appendFileSync(path, B);
-    const { listed } = await follow(t, `${A}\n`, { tracker, seesWriters, afterRead });
-    assert.deepEqual(await listed(), ['allow', A, B]);
+for (const isNew of [true, false]) {
+  test(`a ${isNew ? 'first start admits' : 'restart removes'} nothing while a program exports`, async (t) => {
+    const tracker = isNew ? new MemoryTracker() : await trackerWith('allow', [A, B]);
+    const beforeRead = (path: string) => writeFileSync(path, '');
+    const { path, follower, listedAfter } = await follow(t, '', { tracker, beforeRead });
+    assert.deepEqual(await listedAfter(4 * LOOK_MS), isNew ? ['allow'] : ['allow', A, B]);
+    writeFileSync(path, A);
+    follower.refresh();
+    assert.deepEqual(await listedAfter(0), ['allow', A]);
   });
 }
 
-test('where writers are invisible, removals wait for a long silence or a replaced file', async (t) => {
+test('half a list is not used if its writer finishes while the instance starts', async (t) => {
+  const tracker = await trackerWith('allow', [A, B]);
+  const afterRead = (path: string) => appendFileSync(path, B);
+  const { listed } = await follow(t, `${A}\n`, { tracker, afterRead });
+  assert.deepEqual(await listed(), ['allow', A, B]);
+});
+
+test('removals wait for a long silence or a replaced file', async (t) => {
   const { path, said, listedAfter } = await follow(t, A);
   writeFileSync(path, '');
   assert.deepEqual(await listedAfter(SETTLE_MS), ['allow', A]);
@@ -131,28 +109,6 @@ test('where writers are invisible, removals wait for a long silence or a replace
   assert.deepEqual(await listedAfter(SETTLE_MS), ['allow', C]);
   assert.deepEqual(await listedAfter(LOOK_MS), ['allow']);
 });
-
-for (const [name, type] of Object.entries({ FUSE: 0x65735546, NFS: 0x6969, 'an unknown file system': 0x1234 })) {
-  test(`on ${name}, removals wait for a writer on another machine, but not after a local one`, { skip }, async (t) => {
-    const statfs = t.mock.method(fs, 'statfsSync', () => ({ type }));
-    syncBuiltinESMExports();
-    t.after(() => {
-      statfs.mock.restore();
-      syncBuiltinESMExports();
-    });
-    const { path, listedAfter } = await follow(t, A, { seesWriters: true });
-    // Like a write on another machine, this one causes no event for the file's name, and does not prevent a lease.
-    linkSync(path, `${path}.elsewhere`);
-    writeFileSync(`${path}.elsewhere`, B);
-    assert.deepEqual(await listedAfter(SETTLE_MS), ['allow', A, B]);
-    assert.deepEqual(await listedAfter(LOOK_MS), ['allow', B]);
-    const fd = openSync(path, 'w');
-    writeFileSync(fd, C);
-    assert.deepEqual(await listedAfter(2 * SETTLE_MS), ['allow', B, C]);
-    closeSync(fd);
-    assert.deepEqual(await listedAfter(LOOK_MS), ['allow', C]);
-  });
-}
 
 test('a file that keeps changing is not read', async (t) => {
   const { path, said, listed, look } = await follow(t, `${A}\n${B}\n`);
@@ -170,6 +126,7 @@ test('some other file does not empty the list, but an empty one does', async (t)
   const { path, follower, said, listed } = await follow(t, A);
   writeFileSync(path, '<html>502 Bad Gateway</html>');
   follower.refresh();
+  await follower.idle;
   assert.match(said[1], /stays as it was.*no info-hashes/);
   assert.deepEqual(await listed(), ['allow', A]);
   writeFileSync(path, '# nothing\n');
@@ -192,18 +149,13 @@ test('the newest list is stored once there is a master', async (t) => {
 test('a list that waits for long says once what it waits for', async (t) => {
   const tracker = new MemoryTracker();
   tracker.failChangesWith = new NotMasterError(undefined);
-  const { path, follower, said } = await follow(t, A, { tracker });
+  const { path, said } = await follow(t, A, { tracker });
   t.mock.timers.tick(QUIET_WAIT_MS - LOOK_MS);
   assert.equal(said.length, 0);
   t.mock.timers.tick(3 * QUIET_WAIT_MS);
-  assert.deepEqual(said, [`${path} is not in force yet; still waiting for the master`]);
+  assert.deepEqual(said, [`${path} is not in force yet: ${tracker.failChangesWith.message}`]);
   tracker.failChangesWith = undefined;
   await waitFor('the list', () => said.length === 2);
   t.mock.timers.tick(3 * QUIET_WAIT_MS);
-
-  const admission = t.mock.method(tracker, 'admission', () => new Promise<never>(() => {}));
-  follower.refresh();
-  await waitFor('the question', () => admission.mock.callCount() === 1);
-  t.mock.timers.tick(3 * QUIET_WAIT_MS);
-  assert.deepEqual(said.slice(2), [`${path} is not in force yet; still waiting for the tables of this instance`]);
+  assert.equal(said.length, 2);
 });

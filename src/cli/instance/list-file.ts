@@ -1,63 +1,47 @@
+import { createReadStream } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
-import { readUserText } from '../../runtime/files/user-text.ts';
+import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { Logger } from '../../runtime/logger.ts';
-import type { AdmissionList } from '../../tracker/base/admission.ts';
-import { MAX_LISTED } from '../../tracker/state/content-admission.ts';
+import type { FollowedList } from '../../tracker/base/admission.ts';
+import { badLinesText, type InfoHashList, readInfoHashList } from '../../tracker/base/info-hash-list.ts';
+import { countOf } from '../../tracker/base/packed-hashes.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { CommandError } from '../command-error.ts';
-import { badLinesText, type InfoHashList, MAX_LIST_FILE_BYTES, parseInfoHashList } from '../options/info-hash-list.ts';
 import { mayPass, RETRY_MS } from '../tracker-client/repeated.ts';
-import { type ListFileWatch, LOOK_MS, SETTLE_MS, versionOf, type WriteState } from './list-file-watch.ts';
+import { ListFileWatch, LOOK_MS, SETTLE_MS, versionOf } from './list-file-watch.ts';
 
 /** The file of `--allow-list` or `--deny-list`, as it was read. */
-export interface ListFile extends InfoHashList {
-  readonly path: string;
-  readonly list: AdmissionList;
+export interface ListFile extends InfoHashList, FollowedList {
   /** Differs after every change of the file. */
   readonly version: string;
 }
 
-interface WantedList extends ListFile {
-  readonly state: WriteState;
-}
-
-const UNFINISHED = {
-  open: 'is still being written; nothing is removed until its writer closes it',
-  recent: `may be incomplete; nothing is removed until it has not changed for ${SETTLE_MS / 1000} s, or until SIGHUP`,
-};
-
-/** A list that has waited this long for the master or the tables says so, once. */
+/** A list that has waited this long for the master says so, once. */
 export const QUIET_WAIT_MS = 5_000;
-const HASHES_A_CHANGE = 1_000;
-const HASHES_A_PAGE = 10_000;
 
 /** @throws {CommandError} BAD_LIST */
-export function readFollowedList(path: string, list: AdmissionList): ListFile {
+export async function readFollowedList({ path, list }: FollowedList): Promise<ListFile> {
   const fail = (problem: string, cause?: unknown) => new CommandError('BAD_LIST', `${path}: ${problem}`, { cause });
   const version = versionOf(path);
-  let parsed: InfoHashList;
-  try {
-    parsed = parseInfoHashList(readUserText(path, { maxBytes: MAX_LIST_FILE_BYTES }).text);
-  } catch (cause) {
-    throw fail(fileProblem(cause as Error), cause);
-  }
-  const { size } = parsed.infoHashes;
-  if (size === 0 && parsed.badLines > 0) {
+  const parsed = await readInfoHashList(createReadStream(path)).catch((cause: Error) => {
+    throw fail(fileProblem(cause), cause);
+  });
+  if (parsed.infoHashes.length === 0 && parsed.badLines > 0) {
     throw fail('it has text, but no info-hashes; write one with 40 hexadecimal digits on each line');
   }
-  if (size > MAX_LISTED) throw fail(`it has ${size} info-hashes, but a list holds at most ${MAX_LISTED}; remove some`);
   return { ...parsed, path, list, version };
 }
 
 export function problemsOfList(file: ListFile): string[] {
   const { path, list, badLines, infoHashes } = file;
   if (badLines > 0) return [`${path} has ${badLinesText(file)}; all others are used`];
-  if (list === 'deny' || infoHashes.size > 0) return [];
+  if (list === 'deny' || infoHashes.length > 0) return [];
   return [`${path} has no info-hashes, so no content is served unless a program is still writing it`];
 }
 
-export type ListKeeper = Pick<Tracker, 'readBarrier' | 'admission' | 'changeAdmission'>;
+type ListKeeper = Pick<Tracker, 'readBarrier' | 'importList'>;
+type ListLogger = Pick<Logger, 'answer' | 'warn' | 'error'>;
 
 /**
  * Makes a list of the cluster equal to a file, and the mode that of the list: at the start, on request, and when the file changes. It does
@@ -68,46 +52,40 @@ export class ListFollower {
   /** Resolves once the list is stored for the first time, or must wait for a master. */
   readonly begun: Promise<void>;
   readonly #tracker: ListKeeper;
-  readonly #logger: Pick<Logger, 'answer' | 'warn' | 'error'>;
-  readonly #path: string;
-  readonly #list: AdmissionList;
+  readonly #logger: ListLogger;
+  readonly #followed: FollowedList;
   readonly #signal: AbortSignal;
   readonly #watch: ListFileWatch;
   /** The file when it was last read. */
-  #read: Pick<WantedList, 'version' | 'state'>;
-  /** The newest content of the file, until it is stored. */
-  #wanted: WantedList | undefined;
-  #isStoring = false;
-  /** What the storing waits for; undefined while it makes progress. */
-  #awaited: string | undefined;
-  #waitedMs = 0;
+  #read = { version: '', isFinished: true };
+  /** Whether the file must be read again. */
+  #isOutdated = false;
+  #work: Promise<void> | undefined;
+  /** For how long the cluster has refused the list; undefined if it has not. */
+  #waitedMs: number | undefined;
+  #obstacle = '';
 
-  constructor(
-    file: ListFile,
-    watch: ListFileWatch,
-    tracker: ListKeeper,
-    logger: Pick<Logger, 'answer' | 'warn' | 'error'>,
-    signal: AbortSignal,
-  ) {
+  /** Takes ownership of the file's info hashes. */
+  constructor(file: ListFile, tracker: ListKeeper, logger: ListLogger, signal: AbortSignal) {
     this.#tracker = tracker;
     this.#logger = logger;
-    this.#path = file.path;
-    this.#list = file.list;
+    this.#followed = { path: file.path, list: file.list };
     this.#signal = signal;
-    this.#watch = watch;
-    const state = watch.stateOf(file.version);
-    this.#read = { version: file.version, state };
-    this.begun = new Promise((resolve) => void this.#store({ ...file, state }, resolve));
-    const looks = setInterval(() => this.#look(), LOOK_MS).unref();
-    signal.addEventListener('abort', () => {
-      clearInterval(looks);
-      watch.close();
+    this.#watch = new ListFileWatch(file.path);
+    this.begun = new Promise((onTried) => {
+      this.#work = this.#store(file, onTried).then(() => this.#catchUp());
     });
+    const looks = setInterval(() => this.#look(), LOOK_MS).unref();
+    signal.addEventListener('abort', () => clearInterval(looks));
+  }
+
+  /** Resolves once all changes that were noticed so far are handled. */
+  get idle(): Promise<void> {
+    return this.#work ?? Promise.resolve();
   }
 
   /** Reads the file again, at the operator's request. If that fails, the list stays as it is. */
   refresh(): void {
-    if (this.#signal.aborted) return;
     this.#watch.confirm();
     this.#readAgain();
   }
@@ -116,85 +94,78 @@ export class ListFollower {
     this.#countWait();
     const version = this.#watch.look();
     if (version === undefined) return;
-    const hasFinished = this.#read.state !== 'finished' && this.#watch.stateOf(version) === 'finished';
+    const hasFinished = !this.#read.isFinished && this.#watch.isFinished(version);
     if (hasFinished || version !== this.#read.version) this.#readAgain();
   }
 
   #readAgain(): void {
-    // A file that cannot be used is read again only after its next change.
-    this.#read = { version: versionOf(this.#path), state: 'finished' };
-    try {
-      const file = readFollowedList(this.#path, this.#list);
-      const state = this.#watch.stateOf(file.version);
-      this.#read = { version: file.version, state };
-      if (state !== 'open') for (const problem of problemsOfList(file)) this.#logger.warn(problem);
-      void this.#store({ ...file, state });
-    } catch (error) {
-      this.#logger.warn(`the ${this.#list}-list stays as it was: ${(error as Error).message}`);
+    if (this.#signal.aborted) return;
+    this.#isOutdated = true;
+    this.#work ??= this.#catchUp();
+  }
+
+  /** Holds one version of the file at a time, because a long list takes much memory. */
+  async #catchUp(): Promise<void> {
+    while (this.#isOutdated && !this.#signal.aborted) {
+      this.#isOutdated = false;
+      // A file that cannot be used is read again only after its next change.
+      this.#read = { version: versionOf(this.#followed.path), isFinished: true };
+      try {
+        const file = await readFollowedList(this.#followed);
+        for (const problem of problemsOfList(file)) this.#logger.warn(problem);
+        await this.#store(file);
+      } catch (error) {
+        this.#logger.warn(`the ${this.#followed.list}-list stays as it was: ${(error as Error).message}`);
+      }
     }
+    this.#work = undefined;
   }
 
   #countWait(): void {
-    if (this.#awaited === undefined || this.#waitedMs >= QUIET_WAIT_MS) return;
+    if (this.#waitedMs === undefined || this.#waitedMs >= QUIET_WAIT_MS) return;
     this.#waitedMs += LOOK_MS;
-    if (this.#waitedMs < QUIET_WAIT_MS) return;
-    this.#logger.warn(`${this.#path} is not in force yet; still waiting for ${this.#awaited}`);
+    if (this.#waitedMs >= QUIET_WAIT_MS)
+      this.#logger.warn(`${this.#followed.path} is not in force yet: ${this.#obstacle}`);
   }
 
-  async #store(newest: WantedList, onTried = () => {}): Promise<void> {
-    this.#wanted = newest;
-    if (this.#isStoring) return;
-    this.#isStoring = true;
-    for (let file = this.#wanted as WantedList | undefined; file && !this.#signal.aborted; file = this.#wanted) {
-      const isOver = await this.#tryToStore(file);
+  /** Tries until the file is stored, is refused permanently, or is outdated. Never rejects. */
+  async #store(file: ListFile, onTried = () => {}): Promise<void> {
+    const isFinished = this.#watch.isFinished(file.version);
+    this.#read = { version: file.version, isFinished };
+    for (; !this.#signal.aborted; await pause(RETRY_MS, undefined, { ref: false })) {
+      const isOver = await this.#tryToStore(file, isFinished);
       onTried();
-      if (!isOver) await pause(RETRY_MS, undefined, { ref: false });
-      else if (this.#wanted === file) this.#wanted = undefined;
+      if (isOver) this.#waitedMs = undefined;
+      if (isOver || this.#isOutdated) break;
     }
-    this.#isStoring = false;
-    this.#awaited = undefined;
-    this.#waitedMs = 0;
+    freeBuffer(file.infoHashes);
   }
 
   /** Returns false if it should be tried again. */
-  async #tryToStore({ path, list, infoHashes, state }: WantedList): Promise<boolean> {
-    const tracker = this.#tracker;
+  async #tryToStore({ path, list, infoHashes }: ListFile, isFinished: boolean): Promise<boolean> {
     try {
-      this.#awaited = 'the master';
-      await tracker.readBarrier();
-      const present = new Set<string>();
-      this.#awaited = 'the tables of this instance';
-      let page = await tracker.admission({ list, limit: HASHES_A_PAGE });
-      this.#awaited = undefined;
-      for (; ; page = await tracker.admission({ list, limit: HASHES_A_PAGE, after: page.next })) {
-        for (const sha1 of page.sha1s) present.add(sha1);
-        if (page.next === null) break;
-      }
-      const isFinished = state === 'finished';
-      const surplus = [...present.difference(infoHashes)];
-      const missing = [...infoHashes.difference(present)];
-      const removed = isFinished ? surplus : [];
-      const added = missing.slice(0, MAX_LISTED - present.size + removed.length);
-      // Removing comes first, since the list may be full.
-      for (const remove of inParts(removed)) await tracker.changeAdmission({ list, remove });
-      for (const add of inParts(added)) await tracker.changeAdmission({ list, add });
-      if (page.mode !== list) await tracker.changeAdmission({ mode: list });
-      if (isFinished || (infoHashes.size > 0 && surplus.length === 0)) {
-        const counts = `${infoHashes.size} in all, ${added.length} added, ${removed.length} removed`;
-        this.#logger.answer(`the ${list}-list has the info-hashes of ${path}: ${counts}`);
+      await this.#tracker.readBarrier();
+      const plan = { list, action: isFinished ? 'replace' : 'add', setsMode: true } as const;
+      const { added, removed, size } = await this.#tracker.importList(plan, infoHashes);
+      if (isFinished || (size > 0 && size === countOf(infoHashes))) {
+        this.#logger.answer(
+          `the ${list}-list has the info-hashes of ${path}: ${size} in all, ${added} added, ${removed} removed`,
+        );
       } else {
-        this.#logger.answer(`${path} ${UNFINISHED[state]} (${added.length} added)`);
+        this.#logger.answer(`${path} ${UNFINISHED} (${added} added)`);
       }
     } catch (error) {
-      if (mayPass(error)) return false;
-      if (!this.#signal.aborted) {
-        this.#logger.error(`${path} was not stored completely: ${(error as Error).message}; send SIGHUP to try again`);
+      const { code, message } = error as CommandError;
+      if (mayPass(error) || code === 'OLD_MEMBERS') {
+        this.#obstacle = message;
+        this.#waitedMs ??= 0;
+        return false;
       }
+      const advice = isFinished ? 'send SIGHUP to try again' : `the file ${UNFINISHED}`;
+      if (!this.#signal.aborted) this.#logger.error(`${path} was not stored: ${message}; ${advice}`);
     }
     return true;
   }
 }
 
-function* inParts(sha1s: readonly string[]): Generator<string[]> {
-  for (let at = 0; at < sha1s.length; at += HASHES_A_CHANGE) yield sha1s.slice(at, at + HASHES_A_CHANGE);
-}
+const UNFINISHED = `may be incomplete; nothing is removed until it has not changed for ${SETTLE_MS / 1000} s, or until SIGHUP`;

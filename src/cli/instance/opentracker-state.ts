@@ -5,10 +5,10 @@ import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { decodeUserText } from '../../runtime/files/user-text.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import { MAX_DOWNLOAD_COUNTS, MAX_DOWNLOADS } from '../../tracker/answering/download-counts.ts';
+import { BadLines, badLinesText } from '../../tracker/base/info-hash-list.ts';
 import type { DownloadCounts } from '../../tracker/base/messages/forward-messages.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { CommandError } from '../command-error.ts';
-import { BadLines, badLinesText } from '../options/info-hash-list.ts';
 import { mayPass, RETRY_MS } from '../tracker-client/repeated.ts';
 
 /** What opentracker writes for `/stats?mode=statedump`: lines of an info-hash, the minute of its last announce, and its downloads. */

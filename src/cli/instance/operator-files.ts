@@ -1,10 +1,8 @@
-import { loadNative } from '../../net/platform.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { readOpentrackerConfig } from '../options/opentracker-config.ts';
-import type { SingleInstanceOptions } from './instance-options.ts';
+import { followedListIn, type SingleInstanceOptions } from './instance-options.ts';
 import { type ListFile, ListFollower, problemsOfList, readFollowedList } from './list-file.ts';
-import { ListFileWatch } from './list-file-watch.ts';
 import { importStateDump, problemsOfDump, readStateDump, type StateDump } from './opentracker-state.ts';
 
 /** The files whose contents an instance puts into the cluster: a list of info-hashes, and the state of an opentracker. */
@@ -19,10 +17,14 @@ export class OperatorFiles {
   readonly #stop = new AbortController();
 
   /** Reads the files. @throws {CommandError} if one cannot be used */
-  constructor(options: SingleInstanceOptions) {
-    const { allowList, denyList, opentrackerConfig, opentrackerState } = options;
-    if (allowList !== undefined) this.#list = readFollowedList(allowList, 'allow');
-    if (denyList !== undefined) this.#list = readFollowedList(denyList, 'deny');
+  static async read(options: SingleInstanceOptions): Promise<OperatorFiles> {
+    const followed = followedListIn(options);
+    return new OperatorFiles(options, followed && (await readFollowedList(followed)));
+  }
+
+  private constructor(options: SingleInstanceOptions, list: ListFile | undefined) {
+    const { opentrackerConfig, opentrackerState } = options;
+    this.#list = list;
     if (opentrackerState !== undefined) this.#dump = readStateDump(opentrackerState);
     this.#expectsOpenMode = opentrackerConfig !== undefined && this.#list === undefined;
     this.warnings = [
@@ -40,9 +42,7 @@ export class OperatorFiles {
     this.#list = undefined;
     this.#dump = undefined;
     if (list !== undefined) {
-      const native = await loadNative(() => import('./list-file-writers.ts'));
-      const watch = new ListFileWatch(list.path, native && new native.FileWriters(list.path));
-      this.#follower = new ListFollower(list, watch, tracker, logger, signal);
+      this.#follower = new ListFollower(list, tracker, logger, signal);
       await this.#follower.begun;
     }
     if (dump !== undefined) {

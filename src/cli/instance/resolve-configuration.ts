@@ -14,7 +14,13 @@ import {
 import { defaultHttpsThreads, defaultServeThreads } from '../../tracker/threads/thread-count.ts';
 import { NO_ORIGIN } from '../options/websocket-origins.ts';
 import type { CheckedFiles } from './checked-options.ts';
-import { hostsOf, instanceNameOf, type SingleInstanceOptions, sharedFlagsOf } from './instance-options.ts';
+import {
+  followedListIn,
+  hostsOf,
+  instanceNameOf,
+  type SingleInstanceOptions,
+  sharedFlagsOf,
+} from './instance-options.ts';
 import { clientAddresses } from './launch/client-addresses.ts';
 import { launchOfInstance } from './launch/instance-launch.ts';
 import { mayFound } from './member-network.ts';
@@ -50,7 +56,12 @@ export function resolveConfiguration(
       cluster,
       name: instanceNameOf(options),
       folder,
-      launch: launchOfInstance(command, { cluster, data: folder }, clientAddresses(options, files.certificate)),
+      launch: launchOfInstance(
+        command,
+        { cluster, data: folder },
+        clientAddresses(options, files.certificate),
+        followedListIn(options),
+      ),
       rules: startingRules(access, operatorToken, folder),
       network: files.network,
       etcd: files.etcd,

@@ -59,7 +59,7 @@ export async function runInstance(
   const logger = openLog(options.logLevel, 'instance');
   const dataDir = options.data === undefined ? folderOfTracker(dataFolderOf(options)) : dataFolderOf(options);
   const files = await checkOptions(options, command);
-  operatorFiles = new OperatorFiles(options);
+  operatorFiles = await OperatorFiles.read(options);
   for (const warning of operatorFiles.warnings) logger.warn(warning);
   await waitForNetwork(options, logger);
   const tokens = ownTokens(dataDir);

@@ -20,7 +20,7 @@ export function trackerCommand() {
         const { OperatorFiles } = await import('./operator-files.ts');
         const warnings = [
           ...intervalWarnings(options.interval),
-          ...new OperatorFiles(options).warnings,
+          ...(await OperatorFiles.read(options)).warnings,
           ...(certificate?.warnings() ?? []),
         ];
         for (const warning of warnings) printError(`swarmkeeper: ${warning}`);

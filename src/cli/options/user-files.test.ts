@@ -1,7 +1,7 @@
 // Each kind of file that people write, in each way in which their programs save it.
 
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { createReadStream, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
@@ -12,10 +12,10 @@ import { readBrokerLogin } from '../../cluster/transport/jms/broker-address.ts';
 import { formatMemberKey, generateMemberKey, readMemberKey } from '../../cluster/transport/member-key.ts';
 import { readUserText, receiveUserText } from '../../runtime/files/user-text.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { readInfoHashList } from '../../tracker/base/info-hash-list.ts';
 import { etcdAccessOf } from '../instance/etcd-access.ts';
 import { adminToken } from './access-tokens.ts';
 import { settingsOf } from './configuration.ts';
-import { parseInfoHashList } from './info-hash-list.ts';
 
 const ENCODINGS: Record<string, (text: string) => Buffer> = {
   'UTF-8': (text) => Buffer.from(text),
@@ -45,8 +45,9 @@ for (const [encoding, encode] of Object.entries(ENCODINGS)) {
         assert.deepEqual(readBrokerLogin(loginFile, {}), login);
         assert.deepEqual(etcdAccessOf({ engine: 'etcd', etcdLoginFile: loginFile })?.login, login);
 
-        const list = parseInfoHashList(readUserText(file(`${'a'.repeat(40)}\n?\n${'b'.repeat(40)} é\n`)).text);
-        assert.deepEqual([list.infoHashes.size, list.firstBadLines], [2, [2]]);
+        const listFile = file(`${'a'.repeat(40)}\n?\n${'b'.repeat(40)} é\n`);
+        const list = await readInfoHashList(createReadStream(listFile, { highWaterMark: 1 }));
+        assert.deepEqual([list.infoHashes.length, list.firstBadLines], [40, [2]]);
 
         const command = new Command('peer').option('--label <name>', '');
         const [{ args }] = await settingsOf(command, ['--config', file('[peer]\n# a\nlabel = "é"\n')], {});

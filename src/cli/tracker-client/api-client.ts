@@ -28,6 +28,8 @@ export interface AskOptions {
   readonly method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** Sent as JSON. */
   readonly body?: object;
+  /** Sent instead, as it is. */
+  readonly text?: Buffer;
   /** Without one here or in the address, a refused request is repeated with the token of the user's own instance. */
   readonly adminToken?: string | undefined;
   readonly timeoutMs?: number | undefined;
@@ -182,11 +184,11 @@ function codeIn({ status, body }: Answer): string | undefined {
 
 function send(address: TrackerAddress, path: string, options: SendOptions): Promise<Answer> {
   const { method, adminToken, at, isStream, timeoutMs = TIMEOUT_MS } = options;
-  const body = options.body && Buffer.from(JSON.stringify(options.body));
+  const body = options.text ?? (options.body && Buffer.from(JSON.stringify(options.body)));
   const headers = {
     ...options.headers,
     ...(adminToken !== undefined && { authorization: `Bearer ${adminToken}` }),
-    ...(body !== undefined && { 'content-type': 'application/json' }),
+    ...(body !== undefined && { 'content-type': options.text ? 'text/plain' : 'application/json' }),
   };
   return within(address, at, timeoutMs, async (request) => {
     const { status, response } = await request(path, { method, headers, body });

@@ -5,7 +5,7 @@ import type { CommandError } from '../command-error.ts';
 export const PATIENCE_MS = 30_000;
 export const RETRY_MS = 250;
 /** Errors that pass, or leave it open whether a change was made. */
-const PASSING = new Set(['NOT_MASTER', 'UNCERTAIN', 'LOG_OVERLOADED', 'TABLES_BEHIND']);
+const PASSING = new Set(['NOT_MASTER', 'UNCERTAIN', 'LOG_OVERLOADED', 'OVERLOADED', 'TABLES_BEHIND']);
 
 /** Repeats a request while the cluster elects a master. Repeating it must be harmless. */
 export async function repeated<Answer>(ask: () => Promise<Answer>): Promise<Answer> {

@@ -69,16 +69,46 @@ export async function receiveUserText(
   return chunks.whole();
 }
 
-/** Returns the text of a file, as in `UserText`. */
-export function decodeUserText(bytes: Uint8Array, options: Pick<UserTextOptions, 'keepsLineEnds'> = {}): string {
-  if (options.keepsLineEnds) return decode(bytes);
-  // A file that was converted for Windows twice has CR CR LF.
-  return decode(bytes).replace(/\r(?:\r?\n)?/g, '\n');
+/** Does the same for a long text, and yields it in parts of whole lines. */
+export async function* userTextParts(stream: AsyncIterable<Buffer>, maxBytes: number): AsyncGenerator<string> {
+  let decoder: TextDecoder | undefined;
+  let head = Buffer.alloc(0);
+  let bytes = 0;
+  let rest = '';
+  for await (const chunk of stream) {
+    bytes += chunk.length;
+    requireLength(bytes, maxBytes);
+    if (decoder === undefined) head = Buffer.concat([head, chunk]);
+    if (head.length < 2) continue;
+    const fresh = decoder === undefined ? head : chunk;
+    decoder ??= new TextDecoder(encodingOf(head));
+    const text = decoder.decode(fresh, { stream: true });
+    const end = text.lastIndexOf('\n') + 1;
+    if (end > 0) yield withPlainLineEnds(withoutMarks(rest + text.slice(0, end)));
+    rest = end > 0 ? text.slice(end) : rest + text;
+  }
+  yield withPlainLineEnds(withoutMarks(rest + (decoder?.decode() ?? head.toString())));
 }
 
-function decode(bytes: Uint8Array): string {
-  // Joining files leaves the mark of each at the start of a line.
-  return new TextDecoder(encodingOf(bytes)).decode(bytes).replace(/^\ufeff+/gm, '');
+/** Returns the text of a file, as in `UserText`. */
+export function decodeUserText(bytes: Uint8Array, options: Pick<UserTextOptions, 'keepsLineEnds'> = {}): string {
+  const text = withoutMarks(new TextDecoder(encodingOf(bytes)).decode(bytes));
+  return options.keepsLineEnds ? text : withPlainLineEnds(text);
+}
+
+/** A file that was converted for Windows twice has CR CR LF. */
+function withPlainLineEnds(text: string): string {
+  return text.replace(/\r(?:\r?\n)?/g, '\n');
+}
+
+/** Joining files leaves the byte-order mark of each at the start of a line. */
+function withoutMarks(text: string): string {
+  return text.replace(/^\ufeff+/gm, '');
+}
+
+function requireLength(bytes: number, maxBytes: number): void {
+  if (bytes <= maxBytes) return;
+  throw new UserTextError('TOO_LONG', `it is too long: more than ${maxBytes} bytes; check that it is the right file`);
 }
 
 /**
@@ -102,12 +132,7 @@ class Chunks {
   add(chunk: Buffer): void {
     const { maxBytes = DEFAULT_MAX_BYTES } = this.#options;
     this.#length += chunk.length;
-    if (this.#length > maxBytes) {
-      throw new UserTextError(
-        'TOO_LONG',
-        `it is too long: more than ${maxBytes} bytes; check that it is the right file`,
-      );
-    }
+    requireLength(this.#length, maxBytes);
     this.#chunks.push(chunk);
   }
 

@@ -92,6 +92,9 @@ export class Expiry {
 
   #isAbandoned(swarm: number, now: number): boolean {
     const table = this.#table;
+    // The deny-list is shown with the names of its contents.
+    if (table.isNamed(swarm) && this.#state.admission.deny.find(table.swarms.records, swarm * RECORD_WORDS) >= 0)
+      return false;
     const emptySeconds = now - table.emptySince(swarm);
     if (emptySeconds >= FORGET_AFTER_SECONDS) return true;
     const isBlank = !table.isNamed(swarm) && table.completedOf(swarm) === 0;

@@ -101,6 +101,13 @@ export class LogGroups {
     this.#listeners[this.#open].push(listener);
   }
 
+  /** Resolves once all changes written so far are settled, apart from touches. */
+  settled(): Promise<unknown> {
+    const group = this.writer.operations > this.#touches ? this.#open : this.#inFlight.at(-1);
+    if (group === undefined) return Promise.resolve();
+    return new Promise((resolve) => this.#listeners[group].push(resolve));
+  }
+
   /** Marks the last operation as one that no reply waits for. It travels with the next change, or with `sendOldTouches`. */
   noteTouch(): void {
     if (this.#touches++ === 0) this.#firstTouchAt = performance.now();

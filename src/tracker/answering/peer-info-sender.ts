@@ -1,4 +1,5 @@
 import { EVENT_COMPLETED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import { IPV4_BYTES, IPV6_BYTES } from '../../net/address.ts';
 import type { ServingSettings } from '../base/configuration.ts';
 import { COUNTER, type Counters } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
@@ -54,10 +55,7 @@ export class PeerInfoSender extends PeerLookup {
    * @param swarm the announce's swarm, or -1, if the caller has found it already
    */
   receive(announce: Announce, now: number, swarm = this.#state.table.swarms.find(announce.infoHashWords, 0)): Verdict {
-    if (!this.#state.admission.admits(announce.infoHashWords, 0)) {
-      this.#counters[COUNTER.refusedByAdmission]++;
-      return REFUSED;
-    }
+    if (!this.#state.admission.admits(announce.infoHashWords, 0)) return this.#refuse();
     const store = this.locateIn(swarm, announce);
     const { slot } = this;
     const { underWay } = this.#groups;
@@ -66,6 +64,9 @@ export class PeerInfoSender extends PeerLookup {
       const isKnown = slot >= 0 || underWay.hasPeer(announce.addressWords, 0, store.stride);
       return isKnown ? this.#logStop(announce, store) : ANSWER;
     }
+
+    // A listed peer needs no check unless it changes something, because the master removes those of blocked networks.
+    if (slot < 0 && this.isBlocked(announce)) return this.#refuse();
 
     // Port 0 means that the client accepts no connections. It can connect to others, but they need not know of it.
     if (announce.addressWords[store.stride - 1] === 0) return ANSWER;
@@ -84,6 +85,7 @@ export class PeerInfoSender extends PeerLookup {
     const need = isUnderWay || publishes ? LOG : this.needOf(announce, store, now);
     if (need === TOUCH) this.#renew(announce, store, now);
     if (need !== LOG) return ANSWER;
+    if (!isNew && this.isBlocked(announce)) return this.#refuse();
     const source = sourceOf(announce, store);
     if (!this.#quota.hasRoom(source)) {
       this.#counters[COUNTER.announcesDropped]++;
@@ -115,6 +117,15 @@ export class PeerInfoSender extends PeerLookup {
     if (this.bringsName(announce)) writer.content(announce.infoHash, 0, announce.size, announce.name as Uint8Array);
     this.#quota.addBytes(source, writer.bytes - before);
     return WAIT;
+  }
+
+  isBlocked({ address, family }: Announce): boolean {
+    return this.#state.blockedNetworks.addresses.has(address, 0, family === 4 ? IPV4_BYTES : IPV6_BYTES);
+  }
+
+  #refuse(): typeof REFUSED {
+    this.#counters[COUNTER.refusedByAdmission]++;
+    return REFUSED;
   }
 
   /** Renews a peer whose unchanged announce another thread has answered. */
@@ -225,7 +236,7 @@ export const ANSWER = 0;
 export const WAIT = 1;
 /** There is no room for the change now. Do not reply; the client will retry. */
 export const DROP = 2;
-/** The admission lists do not permit the content. */
+/** The admission lists do not permit the content, or the peer's network is blocked. */
 export const REFUSED = 3;
 /** The peer's address is at a limit, so the peer is not listed. Reply from memory, with the `warning` if the client can read one. */
 export const UNLISTED = 4;

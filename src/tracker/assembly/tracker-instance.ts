@@ -15,6 +15,7 @@ import type { Content } from '../base/content.ts';
 import type { ContentsPage } from '../base/content-queries.ts';
 import {
   type Counters,
+  GAUGE_AWAITS_LIST,
   GAUGE_CLUSTER_TIME_MS,
   GAUGE_CONTENTS_WITH_PEERS,
   GAUGE_PEERS,
@@ -30,7 +31,7 @@ import {
   totalOf,
 } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
-import { findDelay, findObstacle, NOT_PRIVATE, type Obstacle } from '../base/health.ts';
+import { findDelay, findObstacle, NO_ALLOW_LIST, NOT_PRIVATE, type Obstacle } from '../base/health.ts';
 import type { Backup, Backups } from '../db-manager/backup/backups.ts';
 import { DumpCache, DumpThreads } from '../db-manager/dumps/dumps.ts';
 import { ContentsQueries } from '../db-manager/listing/contents-queries.ts';
@@ -126,6 +127,7 @@ export class TrackerInstance implements Tracker {
       counters,
       logger,
     });
+    serve.onBlockedNetworks((networks) => this.#webSockets.block(networks));
     this.stopped = Promise.race([this.#closed.promise, log.failed, client.failed, database.failed, serve.failed]);
   }
 
@@ -200,16 +202,17 @@ export class TrackerInstance implements Tracker {
 
   obstacle(): Obstacle | undefined {
     const { client } = this.#parts;
-    return findObstacle(client.status, client.mayAnswer()) ?? this.#missingPrivacy();
+    return findObstacle(client.status, client.mayAnswer()) ?? this.#missingRule();
   }
 
   delay(): Obstacle | undefined {
     const { client, addresses } = this.#parts;
-    return findDelay(this.status(), client.mayAnswer(), addresses.problems.length > 0) ?? this.#missingPrivacy();
+    return findDelay(this.status(), client.mayAnswer(), addresses.problems.length > 0) ?? this.#missingRule();
   }
 
-  #missingPrivacy(): Obstacle | undefined {
+  #missingRule(): Obstacle | undefined {
     const { configuration, counters } = this.#parts;
+    if (counters[GAUGE_AWAITS_LIST] === 1) return NO_ALLOW_LIST;
     return configuration.serving.isPrivate && counters[GAUGE_PRIVATE] === 0 ? NOT_PRIVATE : undefined;
   }
 
@@ -285,6 +288,22 @@ export class TrackerInstance implements Tracker {
 
   changeAdmission(change: Parameters<Tracker['changeAdmission']>[0]): Promise<void> {
     return this.#parts.serve.ask({ type: 'change-admission', change });
+  }
+
+  importList(...parameters: Parameters<Tracker['importList']>) {
+    return this.#parts.serve.importList(...parameters);
+  }
+
+  admissionSummary() {
+    return this.#parts.serve.thread.call('admissionSummary');
+  }
+
+  impactOf(change: Parameters<Tracker['impactOf']>[0]) {
+    return this.#parts.serve.thread.call('impactOf', change);
+  }
+
+  busiestNetworks() {
+    return this.#parts.serve.thread.call('busiestNetworks');
   }
 
   async backup(isClosed: boolean): Promise<Backup> {

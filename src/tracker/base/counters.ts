@@ -22,12 +22,14 @@ export const GAUGE_SERVE_CPU_SECONDS = NAMES.length + 4;
 /** 1 if the cluster is private. */
 export const GAUGE_PRIVATE = NAMES.length + 5;
 export const GAUGE_CONTENTS_WITH_PEERS = NAMES.length + 6;
+/** 1 while the instance waits for an allow-list. */
+export const GAUGE_AWAITS_LIST = NAMES.length + 7;
 
 /**
  * The histograms follow the gauges, with LATENCY_BUCKETS each. They measure the time from a UDP announce to its reply, from a
  * proposal until it is applied, and from an HTTP announce to its reply.
  */
-export const LATENCY_ANSWER = NAMES.length + 7;
+export const LATENCY_ANSWER = NAMES.length + 8;
 export const LATENCY_COMMIT = LATENCY_ANSWER + LATENCY_BUCKETS;
 export const LATENCY_HTTP = LATENCY_COMMIT + LATENCY_BUCKETS;
 

@@ -24,6 +24,8 @@ export const LEVELS = {
   presentClients: 4,
   /** Release 0.8.0: renewals outside the log, with the operation TAKEOVERS and its table (answering/lifetimes.ts). */
   unloggedRenewals: 5,
+  /** Release 0.9.0: long lists change in one step, and networks can be blocked, with the operations DRAFT and NETWORK and their tables. */
+  blocking: 6,
 } as const;
 
 /** The highest level that this program supports. */

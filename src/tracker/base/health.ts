@@ -11,13 +11,19 @@ export interface Obstacle {
     | 'NOT_VOTING'
     | 'DISK_HANGS'
     | 'NOT_LISTENING'
-    | 'NOT_PRIVATE';
+    | 'NOT_PRIVATE'
+    | 'NO_ALLOW_LIST';
   readonly message: string;
 }
 
 export const NOT_PRIVATE: Obstacle = {
   code: 'NOT_PRIVATE',
   message: 'this instance has --private, and its cluster is not private yet; upgrade the other members',
+};
+
+export const NO_ALLOW_LIST: Obstacle = {
+  code: 'NO_ALLOW_LIST',
+  message: 'the file of --allow-list is not in force yet; if that lasts, read the log of the instance that follows it',
 };
 
 /** Under load, an instance that has caught up is still a few entries behind the master at any moment. */

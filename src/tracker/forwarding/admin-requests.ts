@@ -1,14 +1,25 @@
 import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
-import { changeAdmission } from '../answering/admission-change.ts';
+import { Queue } from '../../runtime/queue.ts';
+import { AdmissionChanges, type AdmissionChangesOptions } from '../answering/admission/admission-changes.ts';
 import { downloadCountsProblem, raiseDownloadCounts } from '../answering/download-counts.ts';
-import type { LogGroups } from '../answering/log-group.ts';
 import { readIndex } from '../answering/read-index.ts';
 import { forAnyMaster, omitsFactors } from '../answering/users/forwarded-change.ts';
 import { PrivateChanges } from '../answering/users/private-changes.ts';
 import { levelOf, levelProblem } from '../answering/users/required-level.ts';
-import { type AdminRequest, type Outcome, refused, STATUS_DONE } from '../base/messages/forward-messages.ts';
+import type { AdmissionChange, ImportResult } from '../base/admission.ts';
+import { LEVELS } from '../base/feature-levels.ts';
+import {
+  type AdminRequest,
+  bodyOf,
+  isReadBarrier,
+  type Outcome,
+  refused,
+  STATUS_DONE,
+} from '../base/messages/forward-messages.ts';
 import type { AppliedIndex } from '../state/applied-index.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
+import { importDuringUpgrade } from './import-during-upgrade.ts';
+import { ListUploads } from './list-uploads.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
 
 /** Handles the requests of operators and of the API. Any instance accepts them, and the master answers. */
@@ -18,17 +29,41 @@ export class AdminRequests {
   readonly #applied: AppliedIndex;
   readonly #forwarder: RequestForwarder;
   readonly #privateChanges: PrivateChanges;
+  readonly #admissionChanges: AdmissionChanges;
+  readonly #uploads: ListUploads<ImportResult & { readonly index?: bigint }>;
 
-  constructor({ log, state, applied, groups, forwarder }: AdminRequestsOptions) {
+  constructor(options: AdminRequestsOptions) {
+    const { log, state, applied, groups, forwarder } = options;
+    const queue = new Queue();
     this.#log = log;
     this.#state = state;
     this.#applied = applied;
     this.#forwarder = forwarder;
-    this.#privateChanges = new PrivateChanges(log, state, groups);
+    this.#privateChanges = new PrivateChanges(log, state, groups, queue);
+    this.#admissionChanges = new AdmissionChanges({ ...options, queue });
+    this.#uploads = new ListUploads((plan, hashes) =>
+      this.#hasDrafts
+        ? this.#admissionChanges.import(plan, hashes)
+        : importDuringUpgrade({ log, state, ask: (request) => this.ask(request) }, plan, hashes),
+    );
+  }
+
+  /** Call this several times a second. */
+  turn(): void {
+    this.#admissionChanges.turn();
+  }
+
+  get #hasDrafts(): boolean {
+    return this.#log.status.featureLevel >= LEVELS.blocking;
   }
 
   /** Returns the master's outcome, whether the master is this instance or another one. Never rejects. */
   async ask(request: AdminRequest): Promise<Outcome> {
+    if (request.type === 'change-admission' && isOfNetworks(request.change)) {
+      const problem = levelProblem(this.#log.status, LEVELS.blocking);
+      if (problem) return refused(problem);
+    }
+    if (request.type === 'import-list' && !this.#hasDrafts) return this.answer(request);
     if (this.#log.mayAnswer() || !this.#forwarder.canForward) return this.answer(request);
     // A master of an earlier release cannot read these requests.
     const problem =
@@ -46,11 +81,11 @@ export class AdminRequests {
   async #forward(request: AdminRequest): Promise<Outcome> {
     try {
       const outcome = await this.#forwarder.ask(request);
-      if (('change' in request || request.type === 'read-barrier') && outcome.status === STATUS_DONE) {
+      const { index } = bodyOf<{ index?: string }>(outcome);
+      if (index !== undefined) {
         // A client that reads from this instance next must see its own change.
-        const index = BigInt(JSON.parse(new TextDecoder().decode(outcome.body)).index);
-        this.#log.hurry?.(index);
-        await this.#applied.reached(index);
+        this.#log.hurry?.(BigInt(index));
+        await this.#applied.reached(BigInt(index));
       }
       return outcome;
     } catch (error) {
@@ -64,10 +99,10 @@ export class AdminRequests {
       case 'read-barrier':
         return readIndex(this.#log).then(doneAt, refused);
       case 'change-admission':
-        return changeAdmission(request.change, this.#state.admission, this.#log, this.#state.clock).then(
-          doneAt,
-          refused,
-        );
+        if (isReadBarrier(request.change)) return this.answer({ type: 'read-barrier' });
+        return this.#admissionChanges.make(request.change).then(doneAt, refused);
+      case 'import-list':
+        return this.#uploads.receive(request).then(doneWithImport, refused);
       case 'change-private':
         return this.#privateChanges.make(request.change).then(doneAt, refused);
       case 'raise-downloads':
@@ -87,11 +122,8 @@ export class AdminRequests {
   }
 }
 
-export interface AdminRequestsOptions {
-  readonly log: ReplicatedLog;
-  readonly state: TrackerState;
+export interface AdminRequestsOptions extends Omit<AdmissionChangesOptions, 'queue'> {
   readonly applied: AppliedIndex;
-  readonly groups: LogGroups;
   readonly forwarder: RequestForwarder;
 }
 
@@ -100,5 +132,19 @@ function done(): Outcome {
 }
 
 function doneAt(index: bigint): Outcome {
-  return { status: STATUS_DONE, body: new TextEncoder().encode(JSON.stringify({ index: String(index) })) };
+  return doneWith({ index: String(index) });
+}
+
+function doneWithImport(imported: (ImportResult & { readonly index?: bigint }) | undefined): Outcome {
+  if (imported === undefined) return done();
+  const { index, ...result } = imported;
+  return doneWith({ index: index?.toString(), result });
+}
+
+function doneWith(body: object): Outcome {
+  return { status: STATUS_DONE, body: new TextEncoder().encode(JSON.stringify(body)) };
+}
+
+function isOfNetworks(change: AdmissionChange): boolean {
+  return 'blockNetworks' in change || 'unblockNetworks' in change;
 }

@@ -58,7 +58,8 @@ export class ClientService {
     this.#feed = new RenewalFeed(log, state);
     const { namers, room } = this;
     const sender = new PeerInfoSender({ ...options, groups, localPeers, namers, room, feed: this.#feed });
-    const privateGate = new PrivateGate({ ...options, sender, groups, tablesAreBehind: shortages.tablesAreBehind });
+    const { tablesAreBehind } = shortages;
+    const privateGate = new PrivateGate({ ...options, sender, groups, tablesAreBehind });
     const common = { state, sender, privateGate, groups, counters };
     const late = new LateDatagrams(this.#stalls, state.users, counters);
     const forwarder = new RequestForwarder(log, counters, late);
@@ -67,7 +68,7 @@ export class ClientService {
     );
     this.groups = groups;
     this.http = new HttpHandler({ ...common, log, forwarder, localPeers, stalls: this.#stalls });
-    this.admin = new AdminRequests({ log, state, applied, groups, forwarder });
+    this.admin = new AdminRequests({ log, state, applied, groups, forwarder, tablesAreBehind });
     this.#log = log;
     this.#applied = applied;
     this.#forwarder = forwarder;
@@ -93,12 +94,12 @@ export class ClientService {
   /** Starts to serve the clients of a socket. Close the result with the socket. */
   serve(socket: UdpSocket): { close(): void } {
     const forwarder = this.#forwarder;
-    const { users } = this.#udp.state;
+    const { state } = this.#udp;
     forwarder.serve(socket);
     const stop = new UdpFrontEnd({
       ...this.#udp,
       socket,
-      isResponsible: () => !users.isWaiting,
+      isResponsible: () => !state.isWaiting,
       hold: (slots, count) => forwarder.forward(socket, count, slots),
     }).start();
     return {
@@ -119,7 +120,7 @@ export class ClientService {
     const close = new UdpFrontEnd({
       ...this.#udp,
       socket: groupSocket(group, own, this.#udp.counters),
-      isResponsible: () => isResponsible() && !this.#udp.state.users.isWaiting,
+      isResponsible: () => isResponsible() && !this.#udp.state.isWaiting,
       // The other instances left a request to this one if it had the lease.
       hold: (slots, count, hadLease) =>
         hadLease ? forwarder.forward(own, count, slots) : forwarder.overhear(own, count, slots),
@@ -138,6 +139,7 @@ export class ClientService {
     this.#stalls.turn();
     this.http.refuseLate();
     this.#udp.privateGate.turn();
+    this.admin.turn();
     this.groups.sendOldTouches(this.#touchWaitMs);
     this.#feed.send();
     this.#publish();

@@ -1,12 +1,22 @@
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
-import { ADMISSION_ALLOW, ADMISSION_DENY, ADMISSION_OPEN } from '../base/log/operations.ts';
+import { type AdmissionMode, MAX_LISTED } from '../base/admission.ts';
+import {
+  ADMISSION_ALLOW,
+  ADMISSION_DENY,
+  ADMISSION_NAMES,
+  ADMISSION_OPEN,
+  OP_ADMISSION_ADD,
+  OP_ADMISSION_MODE,
+  OP_ADMISSION_REMOVE,
+} from '../base/log/operations.ts';
 import { HASH_WORDS, InfoHashIndex } from '../swarms/info-hash-index.ts';
 import { DIGEST_SEED, mix, StateHash } from '../swarms/state-hash.ts';
+import { TableFullError } from '../swarms/swarm-table.ts';
 import type { TableMemory } from '../swarms/table-memory.ts';
 
 /**
- * Decides which contents the tracker serves: all, only those on the allow-list, or all except those on the deny-list. A content that the
- * site has removed is not served in any mode.
+ * Decides which contents the tracker serves: all, all except those on the deny-list, or of these only those on the allow-list. A content
+ * that the site has removed is not served in any mode.
  */
 export class ContentAdmission {
   readonly allow: InfoHashIndex;
@@ -20,12 +30,13 @@ export class ContentAdmission {
   readonly #mode: Uint8Array;
   /** One byte, 0 while `removed` is empty. It saves most trackers a lookup per request; readers cannot see an index's size. */
   readonly #hasRemoved: Uint8Array;
-  readonly #scratch = new Int32Array(INFO_HASH_BYTES / 4);
+  readonly #scratch = new Int32Array(HASH_WORDS);
+  readonly #scratchBytes = new Uint8Array(this.#scratch.buffer);
 
   constructor(memory: TableMemory) {
     this.#memory = memory;
-    this.allow = new InfoHashIndex(MAX_LISTED, HASH_WORDS, memory);
-    this.deny = new InfoHashIndex(MAX_LISTED, HASH_WORDS, memory);
+    this.allow = new InfoHashIndex(LIST_CAPACITY, HASH_WORDS, memory);
+    this.deny = new InfoHashIndex(LIST_CAPACITY, HASH_WORDS, memory);
     this.removed = new InfoHashIndex(MAX_LISTED, HASH_WORDS, memory);
     this.#mode = memory.fixed(Uint8Array, 1);
     this.#hasRemoved = memory.fixed(Uint8Array, 1);
@@ -33,6 +44,10 @@ export class ContentAdmission {
 
   get mode(): number {
     return this.#mode[0];
+  }
+
+  get modeName(): AdmissionMode {
+    return ADMISSION_NAMES[this.mode];
   }
 
   set mode(mode: number) {
@@ -46,7 +61,7 @@ export class ContentAdmission {
   admits(words: Int32Array, at: number): boolean {
     if (this.isRemoved(words, at)) return false;
     if (this.mode === ADMISSION_OPEN) return true;
-    if (this.mode === ADMISSION_ALLOW) return this.allow.find(words, at) >= 0;
+    if (this.mode === ADMISSION_ALLOW && this.allow.find(words, at) < 0) return false;
     return this.deny.find(words, at) < 0;
   }
 
@@ -61,16 +76,26 @@ export class ContentAdmission {
     this.#hasRemoved[0] = Number(this.removed.size > 0);
   }
 
-  /** Adds nothing if the list is full. The master refuses such a change before it is logged. */
-  add(list: number, infoHash: Uint8Array): void {
+  /** Applies the operation at `at`, if it changes the mode or a list. */
+  apply(operations: Uint8Array, at: number): void {
+    const code = operations[at];
+    if (code === OP_ADMISSION_MODE) this.mode = operations[at + 1];
+    if (code === OP_ADMISSION_ADD) this.add(operations[at + 1], operations, at + 2);
+    if (code === OP_ADMISSION_REMOVE) this.remove(operations[at + 1], operations, at + 2);
+  }
+
+  /** @throws {TableFullError} */
+  add(list: number, bytes: Uint8Array, at = 0): void {
     const index = this.#list(list);
-    if (index.find(this.#words(infoHash), 0) >= 0 || index.add(this.#scratch, 0) < 0) return;
+    const hash = index.hashOf(this.#words(bytes, at), 0);
+    if (index.findHashed(hash, this.#scratch, 0) >= 0) return;
+    if (index.add(this.#scratch, 0, hash) < 0) throw new TableFullError('listed contents');
     this.hash.toggle(this.#digest(index), 1);
   }
 
-  remove(list: number, infoHash: Uint8Array): void {
+  remove(list: number, bytes: Uint8Array, at = 0): void {
     const index = this.#list(list);
-    const id = index.find(this.#words(infoHash), 0);
+    const id = index.find(this.#words(bytes, at), 0);
     if (id < 0) return;
     index.remove(id);
     this.hash.toggle(this.#digest(index), -1);
@@ -89,7 +114,7 @@ export class ContentAdmission {
   /** Returns the digest of the info-hash in `#scratch` as an entry of the list. */
   #digest(list: InfoHashIndex): number {
     let digest = mix(DIGEST_SEED, list === this.deny ? ADMISSION_DENY : ADMISSION_ALLOW);
-    for (const word of this.#scratch) digest = mix(digest, word);
+    for (let word = 0; word < HASH_WORDS; word++) digest = mix(digest, this.#scratch[word]);
     return digest;
   }
 
@@ -97,11 +122,11 @@ export class ContentAdmission {
     return list === ADMISSION_DENY ? this.deny : this.allow;
   }
 
-  #words(infoHash: Uint8Array): Int32Array {
-    new Uint8Array(this.#scratch.buffer).set(infoHash.subarray(0, INFO_HASH_BYTES));
+  #words(bytes: Uint8Array, at = 0): Int32Array {
+    for (let byte = 0; byte < INFO_HASH_BYTES; byte++) this.#scratchBytes[byte] = bytes[at + byte];
     return this.#scratch;
   }
 }
 
-/** Maximum number of info-hashes on one list. */
-export const MAX_LISTED = 1 << 20;
+/** Only the master enforces MAX_LISTED. Stored lists can be longer, and memory must hold whatever the tables hold. */
+const LIST_CAPACITY = 2 * MAX_LISTED;

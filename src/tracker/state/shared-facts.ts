@@ -41,7 +41,7 @@ export class SharedFacts {
     this.#words[IS_PRIVATE] = Number(users.isPrivate);
     this.#words[HOLDS_HTTP] = Number(holdsHttp);
     if (connectionIds !== undefined) this.#key.set(connectionIds.key);
-    Atomics.store(this.#position, 0, connectionIds === undefined || users.isWaiting ? 0n : position);
+    Atomics.store(this.#position, 0, connectionIds === undefined || state.isWaiting ? 0n : position);
   }
 
   /** Read this first. The other facts are then at least as new. */

@@ -1,19 +1,24 @@
 import type { StateMachine } from '../../cluster/replicated-log.ts';
+import type { AdmissionSummary } from '../base/admission.ts';
 import {
   ADDRESS_BYTES_4,
   ADDRESS_BYTES_6,
   BATCH_HEADER_BYTES,
   batchTime,
+  draftPartAt,
   FLAG_COMPLETED,
   FLAG_IPV6,
+  networkAt,
   OP_ADMISSION_ADD,
   OP_ADMISSION_MODE,
   OP_ADMISSION_REMOVE,
   OP_ANNOUNCE,
   OP_CONTENT,
   OP_DOWNLOADS,
+  OP_DRAFT,
   OP_EXPIRE,
   OP_FORGET,
+  OP_NETWORK,
   OP_PRIVATE,
   OP_SECRET,
   OP_STOP,
@@ -28,6 +33,8 @@ import {
 } from '../base/log/operations.ts';
 import { StateHash } from '../swarms/state-hash.ts';
 import { nameDigest, SwarmTable } from '../swarms/swarm-table.ts';
+import { AdmissionDraft } from './admission-draft.ts';
+import { BlockedNetworks } from './blocked-networks.ts';
 import type { ClusterClock } from './cluster-clock.ts';
 import { ConnectionIds } from './connection-ids.ts';
 import { ServedState } from './served-state.ts';
@@ -39,7 +46,11 @@ import { PrivateState } from './users/private-state.ts';
  */
 export class TrackerState extends ServedState implements StateMachine {
   readonly users = new PrivateState(this.admission);
+  readonly draft = new AdmissionDraft(this.admission);
+  readonly blockedNetworks = new BlockedNetworks();
   readonly clock: ClusterClock;
+  /** True while the cluster is about to get an allow-list, see threads/serve/allow-list-wait.ts. */
+  awaitsAllowList = false;
   /** Batches applied since the start. */
   batches = 0;
   /** Completed downloads in these batches. */
@@ -59,13 +70,24 @@ export class TrackerState extends ServedState implements StateMachine {
   }
 
   /**
-   * A 64-bit hash, in hexadecimal, of the contents, their peers, the admission lists and mode, and the users. Instances with the
+   * A 64-bit hash, in hexadecimal, of the contents, their peers, the admission rules, and the users. Instances with the
    * same log position have the same hash, whether they applied the log or loaded a snapshot.
    */
   get stateHash(): string {
     const { table, admission, users } = this;
     const peers = this.renewsInMemory ? table.peersHash : table.timedPeersHash;
-    return StateHash.ofAll([table.swarmsHash, peers, admission.hash, users.hash]);
+    return StateHash.ofAll([table.swarmsHash, peers, admission.hash, this.blockedNetworks.hash, users.hash]);
+  }
+
+  get admissionSummary(): AdmissionSummary {
+    const { modeName, allow, deny } = this.admission;
+    const blockedNetworks = [...this.blockedNetworks.all].sort();
+    return { mode: modeName, sizes: { allow: allow.size, deny: deny.size }, blockedNetworks };
+  }
+
+  /** True while the cluster would serve more than the operator permits. This instance then neither answers nor forwards. */
+  get isWaiting(): boolean {
+    return this.awaitsAllowList || this.users.isWaiting;
   }
 
   /**
@@ -80,6 +102,8 @@ export class TrackerState extends ServedState implements StateMachine {
   reset(): void {
     this.table.clear();
     this.admission.clear();
+    this.draft.clear();
+    this.blockedNetworks.clear();
     this.users.clear();
     this.clock.reset();
     this.takeovers = [];
@@ -145,14 +169,18 @@ export class TrackerState extends ServedState implements StateMachine {
         return;
       }
       case OP_ADMISSION_MODE:
-        this.admission.mode = batch[at + 1];
-        return;
       case OP_ADMISSION_ADD:
-        this.admission.add(batch[at + 1], batch.subarray(at + 2, at + 22));
-        return;
       case OP_ADMISSION_REMOVE:
-        this.admission.remove(batch[at + 1], batch.subarray(at + 2, at + 22));
+        this.admission.apply(batch, at);
         return;
+      case OP_DRAFT:
+        this.draft.add(draftPartAt(batch, at));
+        return;
+      case OP_NETWORK: {
+        const { network, isBlocked } = networkAt(batch, at);
+        this.blockedNetworks.set(network, isBlocked);
+        return;
+      }
       case OP_PRIVATE:
         this.users.apply(batch, at, now);
         return;

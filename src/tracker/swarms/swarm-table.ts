@@ -261,7 +261,7 @@ const ARENA_SLACK = 6;
 /** The table has no room. This means that the limits were not checked before the operation was logged. */
 export class TableFullError extends CodedError<'TABLE_FULL'> {
   override readonly name = 'TableFullError';
-  constructor(what: 'swarms' | 'peers') {
+  constructor(what: 'swarms' | 'peers' | 'listed contents') {
     super('TABLE_FULL', `the table of ${what} is full`);
   }
 }

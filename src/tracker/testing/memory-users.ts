@@ -1,5 +1,6 @@
 import { DatabaseSync } from 'node:sqlite';
 import { MemoryLog } from '../../../test/harness/memory-log.ts';
+import { Queue } from '../../runtime/queue.ts';
 import { LogGroups } from '../answering/log-group.ts';
 import { PrivateChanges } from '../answering/users/private-changes.ts';
 import { BATCH_HEADER_BYTES, BatchWriter, OP_PRIVATE, operationLength } from '../base/log/operations.ts';
@@ -86,7 +87,7 @@ function makeParts(limits: SwarmTableLimits) {
     state,
     log,
     apply,
-    changes: new PrivateChanges(log, state, new LogGroups(log, state.clock)),
+    changes: new PrivateChanges(log, state, new LogGroups(log, state.clock), new Queue()),
     reader: new PrivateReader(db),
   };
 }

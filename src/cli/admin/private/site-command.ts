@@ -1,6 +1,7 @@
 import { Option } from '@commander-js/extra-typings';
+import { AdmissionSchema } from '../../../api/admission-schemas.ts';
 import { FactorsPageSchema, type SiteChange, type SiteContent, SiteSchema } from '../../../api/private-schemas.ts';
-import { AdmissionSchema, ContentDetailSchema } from '../../../api/schemas.ts';
+import { ContentDetailSchema } from '../../../api/schemas.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { AdminAccess, adminCommand } from '../admin-access.ts';
@@ -141,7 +142,10 @@ function pageAt(sha1: string): string {
 }
 
 async function remove(client: SiteClient, sha1: string, reason: string | undefined, json: boolean): Promise<void> {
-  const { mode, sha1s } = await client.read(`admission?list=allow&${pageAt(sha1)}`, AdmissionSchema);
+  const { mode, sha1s } = await client.read(
+    `admission?list=allow&${pageAt(sha1)}`,
+    AdmissionSchema.omit({ names: true }),
+  );
   const isKnown = sha1s[0] === sha1 || (await isAnnounced(client, sha1));
   await client.change('site/contents', { remove: [sha1], reason });
   if (mode !== 'allow' && (await readContent(client, sha1))?.removalReason === undefined) {

@@ -1,9 +1,11 @@
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { NotMasterError, type ReplicatedLog } from '../../../cluster/replicated-log.ts';
-import { Queue } from '../../../runtime/queue.ts';
+import type { Queue } from '../../../runtime/queue.ts';
+import { AdmissionError, MAX_LISTED } from '../../base/admission.ts';
 import { LEVELS } from '../../base/feature-levels.ts';
 import {
   ADMISSION_ALLOW,
+  ADMISSION_OPERATION_BYTES,
   BatchWriter,
   MAX_OPERATION_BYTES,
   OP_ADMISSION_ADD,
@@ -11,9 +13,8 @@ import {
 } from '../../base/log/operations.ts';
 import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE, newFeedId } from '../../base/log/private-operations.ts';
 import type { PrivateChange } from '../../base/user-records.ts';
-import { MAX_LISTED } from '../../state/content-admission.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
-import { AdmissionError } from '../admission-change.ts';
+import { requireRoom } from '../admission/list-difference.ts';
 import type { LogGroups } from '../log-group.ts';
 import { changedContents, changedUsers, checkedPair, checkedTotals, patched } from './changed-records.ts';
 import { Departures } from './departures.ts';
@@ -21,7 +22,6 @@ import { PrivateChangeError } from './private-change-error.ts';
 import { levelOf, levelProblem } from './required-level.ts';
 
 const MAX_WAITING = 64;
-const ADMISSION_OPERATION_BYTES = 22;
 
 /**
  * Writes changes to the log on the master. It takes one at a time, so that each is checked against the result of all
@@ -31,10 +31,11 @@ export class PrivateChanges {
   readonly #log: ReplicatedLog;
   readonly #state: TrackerState;
   readonly #departures: Departures;
-  readonly #queue = new Queue();
+  readonly #queue: Queue;
   #waiting = 0;
 
-  constructor(log: ReplicatedLog, state: TrackerState, groups: LogGroups) {
+  constructor(log: ReplicatedLog, state: TrackerState, groups: LogGroups, queue: Queue) {
+    this.#queue = queue;
     this.#log = log;
     this.#state = state;
     this.#departures = new Departures(groups, state.users.clients);
@@ -71,11 +72,12 @@ export class PrivateChanges {
   #batchOf(change: PrivateChange): Uint8Array {
     const { users, admission, clock } = this.#state;
     const { contents, listed, unlisted } = changedContents(users.contents, change);
-    if (listed.length > 0 && admission.allow.size + listed.length > MAX_LISTED) {
-      throw new AdmissionError(`the allow-list holds at most ${MAX_LISTED} info-hashes; remove some first`);
-    }
+    if (listed.length > 0) requireRoom('allow', admission.allow.size + listed.length);
     if (unlisted.length > 0 && admission.removed.size + unlisted.length > MAX_LISTED) {
-      throw new AdmissionError(`a cluster remembers at most ${MAX_LISTED} removed info-hashes; use the allow-list`);
+      throw new AdmissionError(
+        'ADMISSION_LIST_FULL',
+        `a cluster remembers at most ${MAX_LISTED} removed info-hashes; use the allow-list`,
+      );
     }
     const isLevel3 = this.#log.status.featureLevel < LEVELS.presentClients && !users.hasLevel4;
     const operation = encodeChange(

@@ -8,6 +8,7 @@ import { LEVELS } from '../../base/feature-levels.ts';
 import { ADDRESS_BYTES_4, ADDRESS_BYTES_6 } from '../../base/log/operations.ts';
 import { putText, Report, textOf, writeReport } from '../../base/log/reports.ts';
 import type { Site, User } from '../../base/user-records.ts';
+import { NETWORK_BLOCKED } from '../../state/blocked-networks.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { clientDigest, keyNumber } from '../../state/users/peer-ids.ts';
 import type { Leaving } from '../../state/users/present-clients.ts';
@@ -77,6 +78,7 @@ export class PrivateGate {
   receive(user: User, announce: Announce, traffic: Traffic, now: number): typeof WAIT | typeof DROP | typeof REFUSED {
     const { state, sender, groups, counters, tablesAreBehind } = this.#options;
     const { users } = state;
+    if (sender.isBlocked(announce)) return this.#refuse(NETWORK_BLOCKED);
     const report = this.#reportOf(user, announce, traffic, now);
     if (!state.admission.admits(announce.infoHashWords, 0)) return this.#refuseContent(report);
     const isLevel3 = state.featureLevel < LEVELS.presentClients && !users.hasLevel4;
@@ -104,7 +106,12 @@ export class PrivateGate {
     return WAIT;
   }
 
-  /** Returns why a content is not served, for a scrape or for an open tracker's announce. */
+  /** Returns why an open tracker has refused an announce. */
+  openRefusal(announce: Announce): string {
+    return this.#options.sender.isBlocked(announce) ? NETWORK_BLOCKED : this.contentRefusal(announce.infoHash);
+  }
+
+  /** Returns why a content is not served. */
   contentRefusal(infoHash: Uint8Array): string {
     const { admission, users } = this.#options.state;
     // An allow-list can refuse most requests of an open tracker, so this path must stay cheap.

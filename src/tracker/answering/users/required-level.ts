@@ -16,7 +16,7 @@ export function levelOf({ site, users, contents, removeContents, totals, removeC
   return isNew ? LEVELS.presentClients : LEVELS.privateTracker;
 }
 
-/** Returns why the cluster does not have a level of private trackers yet, or undefined if it has. */
+/** Returns why the cluster does not have a level yet, or undefined if it has. */
 export function levelProblem({ featureLevel, master, members }: ClusterStatus, level: number): Error | undefined {
   if (featureLevel >= level) return undefined;
   // An instance learns the level from the master, which raises it a moment after the last member is upgraded.
@@ -24,10 +24,16 @@ export function levelProblem({ featureLevel, master, members }: ClusterStatus, l
   if (members.every(({ supportedLevel = 0 }) => supportedLevel >= level)) {
     return new PrivateChangeError('NOT_MASTER', 'the cluster is about to raise its feature level; try again');
   }
-  const [what, release] = level === LEVELS.privateTracker ? ['a private tracker', '0.3.0'] : ['this request', '0.4.0'];
+  const what = level === LEVELS.privateTracker ? 'a private tracker' : 'this request';
   return new PrivateChangeError(
     'OLD_MEMBERS',
     `${what} needs feature level ${level}, and the cluster has level ${featureLevel}; ` +
-      `upgrade every member to release ${release} or later, or remove those that are dead`,
+      `upgrade every member to release ${RELEASES[level]} or later, or remove those that are dead`,
   );
 }
+
+const RELEASES: Readonly<Record<number, string>> = {
+  [LEVELS.privateTracker]: '0.3.0',
+  [LEVELS.presentClients]: '0.4.0',
+  [LEVELS.blocking]: '0.9.0',
+};

@@ -22,6 +22,8 @@
  *                  then if published: place 32, time 8              is shared (tables/sharing-dates.ts)
  * PRIVATE          kind 1, length 4, the rest                       users and traffic (private-operations.ts)
  * TAKEOVERS        count 1, as many times 4                         replaces the times of takeovers (lifetimes.ts)
+ * DRAFT            flags 1, length 4, draft 4, admission operations a part of a change too large for one batch (`DraftPart`)
+ * NETWORK          blocked 1, length 1, the network as text         blocks a network, or unblocks it
  * ```
  *
  * Release 0.1.0 stops when it reads SHARED or an operation that is not in this list. Write a new one only from a new
@@ -51,6 +53,27 @@ export const OP_SHARED = 11;
 export const OP_DOWNLOADS = 12;
 export const OP_PRIVATE = 13;
 export const OP_TAKEOVERS = 14;
+export const OP_DRAFT = 15;
+export const OP_NETWORK = 16;
+
+/** Bytes of ADMISSION_ADD and ADMISSION_REMOVE. */
+export const ADMISSION_OPERATION_BYTES = 22;
+const DRAFT_HEAD_BYTES = 10;
+const DRAFT_FIRST = 1;
+const DRAFT_LAST = 2;
+
+/**
+ * A replica stores the parts of one draft, and applies all their operations together with the last part. A first part drops the stored
+ * ones. Any other part is ignored unless it belongs to the stored draft, so the parts of two masters never mix.
+ */
+export interface DraftPart {
+  /** A random number of 32 bits. */
+  readonly draft: number;
+  readonly isFirst: boolean;
+  readonly isLast: boolean;
+  /** Back to back, without the header of a batch. */
+  readonly operations: Uint8Array;
+}
 
 /** The most times in TAKEOVERS. */
 export const MAX_TAKEOVERS = 64;
@@ -89,6 +112,8 @@ export const MAX_OPERATION_BYTES = 512;
 export const ADMISSION_OPEN = 0;
 export const ADMISSION_ALLOW = 1;
 export const ADMISSION_DENY = 2;
+/** The names of these numbers, which stand for modes and for lists. */
+export const ADMISSION_NAMES = ['open', 'allow', 'deny'] as const;
 
 /** Maximum length of a content's name, in bytes of UTF-8. */
 export const MAX_NAME_BYTES = 255;
@@ -208,6 +233,24 @@ export class BatchWriter {
     this.#copy(infoHash, 0, 20);
   }
 
+  /** The batch must have room for the operations. */
+  draft({ draft, isFirst, isLast, operations }: DraftPart): void {
+    this.#code(OP_DRAFT);
+    this.#bytes[this.#length++] = (isFirst ? DRAFT_FIRST : 0) | (isLast ? DRAFT_LAST : 0);
+    this.#view.setUint32(this.#length, DRAFT_HEAD_BYTES + operations.length, true);
+    this.#view.setUint32(this.#length + 4, draft, true);
+    this.#bytes.set(operations, this.#length + 8);
+    this.#length += 8 + operations.length;
+  }
+
+  /** @param network in the form of `formatNetwork` */
+  network(network: string, isBlocked: boolean): void {
+    this.#code(OP_NETWORK);
+    this.#bytes[this.#length++] = Number(isBlocked);
+    this.#bytes[this.#length++] = network.length;
+    this.#copy(Buffer.from(network, 'latin1'), 0, network.length);
+  }
+
   secret(key: Uint8Array): void {
     this.#code(OP_SECRET);
     this.#copy(key, 0, 16);
@@ -309,16 +352,19 @@ function lengthByCode(batch: Uint8Array, at: number): number {
       return 2;
     case OP_ADMISSION_ADD:
     case OP_ADMISSION_REMOVE:
-      return 22;
+      return ADMISSION_OPERATION_BYTES;
     case OP_SECRET:
       return 17;
     case OP_SHARED:
       return batch[at + SHARED_FLAGS] & SHARED_PUBLISHED ? SHARED_PLACE + PUBLICATION_SIGNATURE : SHARED_PLACE;
     case OP_TAKEOVERS:
       return 2 + 4 * (batch[at + 1] ?? 0);
+    case OP_NETWORK:
+      return 3 + (batch[at + 2] ?? 0);
+    case OP_DRAFT:
     case OP_PRIVATE: {
       const length = batch[at + 2] | (batch[at + 3] << 8) | (batch[at + 4] << 16) | (batch[at + 5] << 24);
-      return Math.max(length >>> 0, PRIVATE_HEAD_BYTES);
+      return Math.max(length >>> 0, batch[at] === OP_DRAFT ? DRAFT_HEAD_BYTES : PRIVATE_HEAD_BYTES);
     }
     default:
       throw new BatchError(`operation ${batch[at]} at byte ${at} is unknown to this version; upgrade the program`);
@@ -329,6 +375,22 @@ function lengthByCode(batch: Uint8Array, at: number): number {
 export function takeoversAt(batch: Uint8Array, at: number): number[] {
   const view = viewOf(batch);
   return Array.from({ length: batch[at + 1] }, (_, number) => view.getUint32(at + 2 + 4 * number, true));
+}
+
+/** Reads the operation DRAFT at `at`. The result shares the bytes of the batch. */
+export function draftPartAt(batch: Uint8Array, at: number): DraftPart {
+  return {
+    draft: viewOf(batch).getUint32(at + 6, true),
+    isFirst: (batch[at + 1] & DRAFT_FIRST) !== 0,
+    isLast: (batch[at + 1] & DRAFT_LAST) !== 0,
+    operations: batch.subarray(at + DRAFT_HEAD_BYTES, at + operationLength(batch, at)),
+  };
+}
+
+/** Reads the operation NETWORK at `at`. */
+export function networkAt(batch: Uint8Array, at: number): { network: string; isBlocked: boolean } {
+  const network = String.fromCharCode(...batch.subarray(at + 3, at + operationLength(batch, at)));
+  return { network, isBlocked: batch[at + 1] !== 0 };
 }
 
 export function viewOf(bytes: Uint8Array): DataView {

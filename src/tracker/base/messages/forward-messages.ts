@@ -17,7 +17,7 @@
  */
 
 import type { TrackerTarget } from '../../../bittorrent/tracker-target.ts';
-import type { AdmissionChange } from '../admission.ts';
+import type { AdmissionChange, ImportPlan } from '../admission.ts';
 import type { PrivateChange } from '../user-records.ts';
 
 export const KIND_DATAGRAMS = 1;
@@ -77,10 +77,25 @@ export interface WayStamp {
 /** How often each content was downloaded, as another tracker has counted it. */
 export type DownloadCounts = readonly (readonly [sha1: string, downloads: number])[];
 
+/** A part of a list, see forwarding/list-uploads.ts. It goes to another instance only from feature level 6 on. */
+export interface ImportRequest {
+  readonly type: 'import-list';
+  /** The same for all parts. */
+  readonly upload: string;
+  readonly isFirst: boolean;
+  readonly plan: ImportPlan;
+  /** The length of all packed hashes, and the offset of this part in them. */
+  readonly bytes: number;
+  readonly at: number;
+  /** In base64. */
+  readonly part: string;
+}
+
 export type AdminRequest =
   /** Done once the asking instance has applied every change that was acknowledged before. */
   | { readonly type: 'read-barrier' }
   | { readonly type: 'change-admission'; readonly change: AdmissionChange }
+  | ImportRequest
   /** Only from feature level 3 on. */
   | { readonly type: 'change-private'; readonly change: PrivateChange }
   | { readonly type: 'step-down' }
@@ -115,6 +130,11 @@ export function refused({ code = 'FAILED', message }: Error & { code?: string },
   return { status: STATUS_REFUSED, body: new TextEncoder().encode(JSON.stringify(problem)) };
 }
 
+/** Returns the JSON in the body of an `AdminRequest`'s outcome. */
+export function bodyOf<Body extends object>({ body }: Outcome): Body {
+  return JSON.parse(new TextDecoder().decode(body) || '{}');
+}
+
 /** Returns the `stall` in the body of a refusal. */
 export function stallOf(body: Uint8Array): number | undefined {
   try {
@@ -129,6 +149,10 @@ const ID = 4;
 const STATUS = 2;
 /** A read barrier travels as an empty change, which the masters of all releases answer with their commit index. */
 const READ_BARRIER: AdminRequest = { type: 'change-admission', change: { list: 'allow' } };
+
+export function isReadBarrier(change: AdmissionChange): boolean {
+  return 'list' in change && change.add === undefined && change.remove === undefined;
+}
 
 export function encodeRequest(
   id: number,

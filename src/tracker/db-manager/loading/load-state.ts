@@ -53,6 +53,8 @@ function* loadPages(path: string, state: TrackerState): Generator<void, bigint> 
     },
     users: (db) => loadUsers(db, state.users, now),
     admission: (list, infoHash) => admission.add(list, infoHash),
+    draft: (part) => state.draft.add(part),
+    blockedNetwork: (network) => state.blockedNetworks.set(network, true),
     swarm(infoHash, completed, name, size) {
       const swarm = table.open(infoHash, 0, now);
       if (completed > 0) table.setCompleted(swarm, completed);

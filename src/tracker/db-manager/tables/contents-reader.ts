@@ -1,9 +1,9 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { closeQuietly, storageError } from '../../../runtime/files/sqlite-file.ts';
-import type { AdmissionMode, AdmissionPage, AdmissionQuery } from '../../base/admission.ts';
+import type { AdmissionPage, AdmissionQuery } from '../../base/admission.ts';
 import type { Content } from '../../base/content.ts';
 import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from '../../base/content-queries.ts';
-import { ADMISSION_ALLOW, ADMISSION_DENY } from '../../base/log/operations.ts';
+import { ADMISSION_NAMES } from '../../base/log/operations.ts';
 import { readSite } from '../users/private-tables.ts';
 import { Candidates, type Selection } from './candidates.ts';
 import { ContentsByName, TooManyMatchesError } from './contents-by-name.ts';
@@ -55,7 +55,10 @@ export class ContentsReader {
       `SELECT CAST(id AS TEXT) AS id, host, port, "left", last_seen FROM CONTENTS JOIN PEER_INFO ON id = peer_id
        WHERE sha1 = ? AND peer_id > CAST(? AS INTEGER) ORDER BY peer_id LIMIT ?`,
     );
-    this.#listed = db.prepare('SELECT sha1 FROM ADMISSION WHERE list = ? AND sha1 > ? ORDER BY sha1 LIMIT ?');
+    this.#listed = db.prepare(
+      `SELECT sha1, name FROM ADMISSION LEFT JOIN SWARM USING (sha1)
+       WHERE list = ?1 AND sha1 BETWEEN ?2 AND ?3 AND sha1 <> ?4 ORDER BY sha1 LIMIT ?5`,
+    );
   }
 
   /** @throws {StorageError} if the file is damaged */
@@ -113,12 +116,18 @@ export class ContentsReader {
     return this.#atOneMoment(() => readRows(this.#db, table, query));
   }
 
-  admission(query: AdmissionQuery): AdmissionPage {
+  admission({ list, sha1, after = '', limit }: AdmissionQuery): AdmissionPage {
     return this.#atOneMoment(() => {
-      const list = query.list === 'deny' ? ADMISSION_DENY : ADMISSION_ALLOW;
-      const rows = this.#listed.all(list, query.after ?? '', query.limit + 1) as unknown as { sha1: string }[];
-      const { page, next } = cut(rows, query.limit, (row) => row.sha1);
-      return { mode: modeName(readMeta(this.#db).admissionMode), sha1s: page.map((row) => row.sha1), next };
+      const range = [sha1 ?? after, sha1 ?? LAST_SHA1, after];
+      const rows = this.#listed.all(ADMISSION_NAMES.indexOf(list), ...range, limit + 1) as unknown as ListedRow[];
+      const { page, next } = cut(rows, limit, (row) => row.sha1);
+      const names = Object.fromEntries(page.flatMap((row) => (row.name ? [[row.sha1, row.name]] : [])));
+      return {
+        mode: ADMISSION_NAMES[readMeta(this.#db).admissionMode],
+        sha1s: page.map((row) => row.sha1),
+        names,
+        next,
+      };
     });
   }
 
@@ -144,6 +153,13 @@ export class ContentsReader {
   }
 }
 
+const LAST_SHA1 = 'f'.repeat(40);
+
+interface ListedRow {
+  sha1: string;
+  name: string | null;
+}
+
 interface PeerRow {
   id: string;
   host: string;
@@ -156,9 +172,4 @@ interface PeerRow {
 function cut<Row>(rows: Row[], limit: number, nameOf: (row: Row) => string): { page: Row[]; next: string | null } {
   const page = rows.slice(0, limit);
   return { page, next: rows.length > limit && page.length > 0 ? nameOf(page[page.length - 1]) : null };
-}
-
-function modeName(mode: number): AdmissionMode {
-  if (mode === ADMISSION_ALLOW) return 'allow';
-  return mode === ADMISSION_DENY ? 'deny' : 'open';
 }

@@ -5,19 +5,18 @@ import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import {
   ADDRESS_BYTES_4,
   ADDRESS_BYTES_6,
-  ADMISSION_ALLOW,
-  ADMISSION_DENY,
   BATCH_HEADER_BYTES,
   batchTime,
+  draftPartAt,
   FLAG_COMPLETED,
   FLAG_IPV6,
-  OP_ADMISSION_ADD,
-  OP_ADMISSION_MODE,
-  OP_ADMISSION_REMOVE,
+  networkAt,
   OP_CONTENT,
   OP_DOWNLOADS,
+  OP_DRAFT,
   OP_EXPIRE,
   OP_FORGET,
+  OP_NETWORK,
   OP_PRIVATE,
   OP_SECRET,
   OP_SHARED,
@@ -32,6 +31,7 @@ import {
   viewOf,
 } from '../../base/log/operations.ts';
 import { PrivateWriter } from '../users/private-writer.ts';
+import { AdmissionWriter } from './admission-tables.ts';
 import { idHead, idTail, ipv4PeerId, ipv6PeerId, type PeerId } from './peer-id.ts';
 import { SharingDates } from './sharing-dates.ts';
 import { endOfRun, SEQUENCES, sequenceOf, sortBy, sortKey, sortValue } from './sort-keys.ts';
@@ -51,6 +51,7 @@ export class DatabaseWriter {
   readonly #db: DatabaseSync;
   readonly #statements: WriterStatements;
   readonly #dates: SharingDates;
+  readonly #admission: AdmissionWriter;
   readonly #private: PrivateWriter;
   readonly #maxOperations: number;
   /** The operations of a round by sequence number: batch, offset in it, and number of rows added to CONTENTS (-1, 0 or 1). */
@@ -77,6 +78,7 @@ export class DatabaseWriter {
     this.#maxOperations = maxOperations;
     this.#statements = prepareWriting(db);
     this.#dates = new SharingDates(db);
+    this.#admission = new AdmissionWriter(db);
     this.#private = new PrivateWriter(db);
   }
 
@@ -108,7 +110,8 @@ export class DatabaseWriter {
       const batch = batches[number];
       for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
         const length = operationLength(batch, at);
-        this.#add(batch, number, at);
+        if (batch[at] === OP_DRAFT) yield* this.#admission.addPart(draftPartAt(batch, at));
+        else this.#add(batch, number, at);
         if (this.#count === this.#maxOperations) yield* this.#finishRound();
         at += length;
       }
@@ -301,14 +304,8 @@ export class DatabaseWriter {
   /** Applies an operation that belongs to no swarm immediately, since it commutes with all operations on swarms. */
   #applySetting(batch: Uint8Array, at: number): void {
     switch (batch[at]) {
-      case OP_ADMISSION_MODE:
-        this.#statements.mode.run(batch[at + 1]);
-        break;
-      case OP_ADMISSION_ADD:
-        this.#statements.list.run(listOf(batch, at), formatInfoHash(batch, at + 2));
-        break;
-      case OP_ADMISSION_REMOVE:
-        this.#statements.unlist.run(listOf(batch, at), formatInfoHash(batch, at + 2));
+      case OP_NETWORK:
+        this.#admission.setNetwork(networkAt(batch, at));
         break;
       case OP_PRIVATE:
         this.#private.add(batch, at);
@@ -319,6 +316,8 @@ export class DatabaseWriter {
       case OP_SECRET:
         this.#statements.secret.run(batch.subarray(at + 1, at + 17));
         break;
+      default:
+        this.#admission.apply(batch, at);
     }
   }
 }
@@ -370,8 +369,4 @@ export function prefix(bytes: Uint8Array, at: number): number {
 function storedLeft(left: number): number {
   if (left === 0) return 0;
   return left > 0 ? Math.min(Math.ceil(left), Number.MAX_SAFE_INTEGER) : Number.MAX_SAFE_INTEGER;
-}
-
-function listOf(batch: Uint8Array, at: number): number {
-  return batch[at + 1] === ADMISSION_DENY ? ADMISSION_DENY : ADMISSION_ALLOW;
 }

@@ -1,4 +1,10 @@
-import { OP_ADMISSION_MODE, OP_ADMISSION_REMOVE, OP_PRIVATE } from '../../base/log/operations.ts';
+import {
+  draftPartAt,
+  OP_ADMISSION_MODE,
+  OP_ADMISSION_REMOVE,
+  OP_DRAFT,
+  OP_PRIVATE,
+} from '../../base/log/operations.ts';
 import { KIND, KIND_CHANGE, KIND_LEVEL_3_CHANGE, readChange } from '../../base/log/private-operations.ts';
 import { type IndexedBatch, visitOperations } from './visit-operations.ts';
 
@@ -17,6 +23,7 @@ export class OperatorChanges {
     visitOperations(fresh, (batch, at, index) => {
       const code = batch[at];
       if (code >= OP_ADMISSION_MODE && code <= OP_ADMISSION_REMOVE) this.admissionIndex = index;
+      if (code === OP_DRAFT && draftPartAt(batch, at).isLast) this.admissionIndex = index;
       if (code === OP_PRIVATE && (batch[at + KIND] === KIND_CHANGE || batch[at + KIND] === KIND_LEVEL_3_CHANGE)) {
         this.siteIndex = index;
         this.isPrivate = readChange(batch, at).site.isPrivate;

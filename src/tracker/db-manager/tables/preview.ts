@@ -6,9 +6,11 @@ import {
   ADMISSION_ALLOW,
   ADMISSION_DENY,
   BATCH_HEADER_BYTES,
+  draftPartAt,
   OP_ADMISSION_ADD,
   OP_ADMISSION_MODE,
   OP_ADMISSION_REMOVE,
+  OP_DRAFT,
   operationLength,
 } from '../../base/log/operations.ts';
 import { prepareWithBigInts } from '../sql/statement.ts';
@@ -87,6 +89,7 @@ function operationsOn(sha1s: ReadonlySet<string>, unwritten: readonly IndexedBat
   const parts = new Map<Uint8Array, Uint8Array[]>();
   let count = 0;
   visitOperations(unwritten, (batch, at) => {
+    if (batch[at] === OP_DRAFT && draftPartAt(batch, at).isLast) count = Number.POSITIVE_INFINITY;
     if (count > MAX_PREVIEW_ROWS || !affects(batch, at)) return;
     count++;
     if (!parts.has(batch)) parts.set(batch, [batch.subarray(0, BATCH_HEADER_BYTES)]);

@@ -24,7 +24,7 @@ function isAdmitted(sha1: string): string {
   const isListed = (list: number) =>
     `EXISTS (SELECT 1 FROM ADMISSION WHERE list = ${list} AND ADMISSION.sha1 = ${sha1})`;
   return `CASE (SELECT admission_mode FROM META)
-    WHEN ${ADMISSION_ALLOW} THEN ${isListed(ADMISSION_ALLOW)}
+    WHEN ${ADMISSION_ALLOW} THEN ${isListed(ADMISSION_ALLOW)} AND NOT ${isListed(ADMISSION_DENY)}
     WHEN ${ADMISSION_DENY} THEN NOT ${isListed(ADMISSION_DENY)}
     ELSE 1 END`;
 }

@@ -1,10 +1,12 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { IPV4_PEER_BYTES, IPV6_PEER_BYTES } from '../../../bittorrent/compact-peers.ts';
-import { formatInfoHash, INFO_HASH_BYTES, InfoHashError, parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import { formatInfoHash, INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import { IPV6_BYTES } from '../../../net/address.ts';
 import { closeQuietly, corruption, openSqliteReader, storageError } from '../../../runtime/files/sqlite-file.ts';
+import { ADMISSION_ALLOW, ADMISSION_DENY, type DraftPart } from '../../base/log/operations.ts';
 import { HASH_WORDS } from '../../swarms/info-hash-index.ts';
 import { JoinedColumn, joined } from '../sql/joined-column.ts';
+import { readBlockedNetworks, readDraft } from './admission-tables.ts';
 import { IPV4_ID_END } from './peer-id.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { readTakeovers } from './takeovers.ts';
@@ -32,6 +34,8 @@ export interface TablesSink {
   /** Reads the tables of a private tracker itself, with pauses. */
   users?(db: DatabaseSync): Iterable<void>;
   admission(list: number, infoHash: Uint8Array): void;
+  draft?(part: DraftPart): void;
+  blockedNetwork?(network: string): void;
   /** @param name UTF-8; undefined if the content has no name */
   swarm(infoHash: Int32Array, completed: number, name: Uint8Array | undefined, size: number): void;
   /**
@@ -71,13 +75,15 @@ export function* loadTablesInPages(path: string, sink: TablesSink): Generator<vo
     sink.meta(readMeta(db));
     sink.takeovers(readTakeovers(db));
     yield* sink.users?.(db) ?? [];
-    loadAdmission(db, sink);
+    yield* loadList(db, ADMISSION_ALLOW, sink);
+    yield* loadList(db, ADMISSION_DENY, sink);
+    for (const part of readDraft(db)) sink.draft?.(part);
+    for (const network of readBlockedNetworks(db)) sink.blockedNetwork?.(network);
     yield* loadSwarms(db, sink);
     yield* loadPeers(db, sink);
     db.exec('COMMIT');
   } catch (error) {
     // Pass on errors of the sink unchanged.
-    if (error instanceof InfoHashError) throw storageError(path, TABLES_FORMAT.what, corruption(error.message));
     if (error instanceof Error && 'errcode' in error) throw storageError(path, TABLES_FORMAT.what, error);
     throw error;
   } finally {
@@ -105,9 +111,23 @@ const MAPPED_BYTES = 1 << 30;
 /** Rows to read in one step. */
 const PAGE_ROWS = 1 << 13;
 
-function loadAdmission(db: DatabaseSync, sink: TablesSink): void {
-  for (const [list, sha1] of rows<[number, string]>(db, 'SELECT list, sha1 FROM ADMISSION')) {
-    sink.admission(list, parseInfoHash(sha1));
+function* loadList(db: DatabaseSync, list: number, sink: TablesSink): Generator<void, void> {
+  const statement = db.prepare(
+    `SELECT count(*), ${JOINED_HASHES}
+     FROM (SELECT sha1 FROM ADMISSION WHERE list = ${list} AND sha1 > ? ORDER BY sha1 LIMIT ${PAGE_ROWS})`,
+  );
+  statement.setReturnArrays(true);
+  const infoHash = new Int32Array(HASH_WORDS);
+  const bytes = new Uint8Array(infoHash.buffer);
+  for (let after = ''; ; after = sha1Of(infoHash)) {
+    const [count, column] = statement.get(after) as unknown as Page;
+    const hashes = checkedHashes(column, count);
+    for (let row = 0; row < count; row++) {
+      takeHash(hashes, row, infoHash);
+      sink.admission(list, bytes);
+    }
+    if (count < PAGE_ROWS) return;
+    yield;
   }
 }
 
@@ -256,10 +276,4 @@ function readIpv6(host: string, out: Uint8Array): void {
     out[at++] = value >>> 8;
     out[at++] = value;
   }
-}
-
-function* rows<Row>(db: DatabaseSync, sql: string): Generator<Row> {
-  const statement = db.prepare(sql);
-  statement.setReturnArrays(true);
-  for (const row of statement.iterate() as Iterable<unknown>) yield row as Row;
 }

@@ -11,6 +11,7 @@ import {
   upgradeSqliteFile,
 } from '../../../runtime/files/sqlite-file.ts';
 import { prepareTablesLike } from '../users/private-tables.ts';
+import { prepareAdmissionLike } from './admission-tables.ts';
 import { MIGRATIONS, TABLES_FORMAT } from './schema.ts';
 import { createSharingDates, hasSharingDates } from './sharing-dates.ts';
 import { readMeta } from './table-loader.ts';
@@ -112,6 +113,7 @@ function takeOver(db: DatabaseSync): void {
     const hasDates = hasSharingDates(db, 'snapshot');
     if (hasDates) createSharingDates(db);
     prepareTablesLike(db, 'snapshot');
+    prepareAdmissionLike(db, 'snapshot');
     db.exec('DROP TABLE IF EXISTS main.TAKEOVER');
     for (const { name } of db.prepare(`SELECT name FROM main.sqlite_schema WHERE type = 'table'`).all()) {
       db.exec(`DELETE FROM main."${name}"`);

@@ -34,9 +34,6 @@ export function prepareWriting(db: DatabaseSync) {
     ),
     dropPeer: sql('DELETE FROM PEER_INFO WHERE id = ? AND contents = ?'),
     losePeer: sql('UPDATE PEER_INFO SET contents = contents - ? WHERE id = ?'),
-    mode: sql('UPDATE META SET admission_mode = ?'),
     secret: sql('UPDATE META SET secret = ?'),
-    list: sql('INSERT OR IGNORE INTO ADMISSION (list, sha1) VALUES (?, ?)'),
-    unlist: sql('DELETE FROM ADMISSION WHERE list = ? AND sha1 = ?'),
   };
 }

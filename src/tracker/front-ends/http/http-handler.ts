@@ -11,7 +11,7 @@ import {
   stallOf,
 } from '../../base/messages/forward-messages.ts';
 import type { RequestForwarder } from '../../forwarding/request-forwarder.ts';
-import type { PrivateState } from '../../state/users/private-state.ts';
+import type { TrackerState } from '../../state/tracker-state.ts';
 import { MasterHttp, type MasterHttpOptions, type RespondHttp } from './master-http.ts';
 
 /** The connection on which an announce arrived. */
@@ -41,7 +41,7 @@ export class HttpHandler {
   readonly #master: MasterHttp;
   readonly #forwarder: RequestForwarder;
   readonly #localPeers: LocalPeers;
-  readonly #users: PrivateState;
+  readonly #state: TrackerState;
   readonly #stalls: StallWatch;
   #held: Request[] = [];
   /** For each announce that has no reply yet, the later ones of the same peer and content. See `subjectOf`. */
@@ -56,7 +56,7 @@ export class HttpHandler {
     this.#log = parts.log;
     this.#master = new MasterHttp(parts);
     this.#forwarder = parts.forwarder;
-    this.#users = parts.state.users;
+    this.#state = parts.state;
   }
 
   /** True while requests wait here that the log does not have yet. */
@@ -141,7 +141,7 @@ export class HttpHandler {
     const { path, query, ip, respond, wait } = request;
     if (wait !== undefined && this.#isInDoubt(query, wait)) {
       void this.#confirm(request, wait);
-    } else if (this.#users.isWaiting) {
+    } else if (this.#state.isWaiting) {
       this.#hold(request);
     } else if (this.#log.mayAnswer()) {
       // A master that hands over accepts no more changes, a moment before its successor does.

@@ -81,7 +81,7 @@ export class MasterHttp {
       else onNoMaster();
     } else if (verdict === REFUSED) {
       const gate = this.#privateGate;
-      this.#fail(respond, user ? gate.refusal : gate.contentRefusal(this.#replies.announce.infoHash));
+      this.#fail(respond, user ? gate.refusal : gate.openRefusal(this.#replies.announce));
     } else {
       const waiting = this.#waiting[this.#groups.group];
       if (verdict === DROP || waiting.length === MAX_WAITING) this.#fail(respond, OVERLOADED, 503);

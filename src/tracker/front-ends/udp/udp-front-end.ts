@@ -132,7 +132,7 @@ export class UdpFrontEnd {
       replies.unlisted++;
     } else if (verdict === REFUSED) {
       const gate = this.#privateGate;
-      this.#refuse(slot, isPrivate ? gate.refusal : gate.contentRefusal(replies.announce.infoHash));
+      this.#refuse(slot, isPrivate ? gate.refusal : gate.openRefusal(replies.announce));
     }
   }
 

@@ -20,6 +20,7 @@ export interface Judge {
 /** Runs on the serve thread. */
 export function verdictOf(state: TrackerState, infoHashes: readonly Id[]): Verdict {
   if (state.users.isPrivate) return { refusal: 'this tracker is private and does not serve browsers', denied: [] };
+  if (state.awaitsAllowList) return { refusal: 'the tracker is starting; try again', denied: [] };
   const words = new Int32Array(5);
   const bytes = Buffer.from(words.buffer);
   const isDenied = (infoHash: Id) => {

@@ -2,12 +2,14 @@ import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { WebSocket, WebSocketServer } from 'ws';
 import type { MemberId, ReplicatedLog } from '../../../cluster/replicated-log.ts';
+import { parseIp, withoutZone } from '../../../net/address.ts';
 import { sourceNetwork } from '../../../net/source-network.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import type { WebSocketSettings } from '../../base/configuration.ts';
 import type { WebSocketRequest } from '../../base/connections.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
 import { KIND_BROWSERS } from '../../base/messages/forward-messages.ts';
+import { NETWORK_BLOCKED, networkSetOf } from '../../state/blocked-networks.ts';
 import { AdmissionQueue, type Judge } from './admission.ts';
 import { BrowserSocket, CLOSE_GOING_AWAY } from './browser-socket.ts';
 import { ClientMessageError, MAX_MESSAGE_BYTES, parseClientMessage } from './client-messages.ts';
@@ -35,12 +37,14 @@ export class WebSocketFrontEnd {
   readonly #logger: Pick<Logger, 'error'>;
   readonly #switchboard: Switchboard;
   readonly #queue: AdmissionQueue;
-  readonly #browsers = new Set<BrowserSocket>();
+  /** With the address of each. */
+  readonly #browsers = new Map<BrowserSocket, string>();
   readonly #sources = new Map<string, Allowance>();
   readonly #stopFollowing: () => void;
   #server: Promise<WebSocketServer | undefined> | undefined;
   /** Undefined while a turn would have nothing to do. */
   #turns: NodeJS.Timeout | undefined;
+  #blocked = networkSetOf([]);
   #isClosed = false;
 
   constructor({ log, judge, counters, logger, origins, socketsPerSource }: WebSocketFrontEndOptions) {
@@ -80,9 +84,9 @@ export class WebSocketFrontEnd {
     });
     const server = await this.#server;
     const allowance = client === undefined ? undefined : this.#allowanceOf(client);
-    const refusal = this.#refusal(request, allowance);
+    const refusal = this.#refusal(request, client, allowance);
     if (refusal === undefined && server !== undefined) {
-      server.handleUpgrade(request, socket, head, (webSocket) => this.#serve(webSocket, socket, allowance!));
+      server.handleUpgrade(request, socket, head, (webSocket) => this.#serve(webSocket, socket, client!, allowance!));
       return;
     }
     this.#counters[COUNTER.websocketRefused]++;
@@ -91,19 +95,34 @@ export class WebSocketFrontEnd {
     socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n${headers}\r\n\r\n${reason}`, () => socket.destroy());
   }
 
+  /** Refuses these networks from now on, and closes their sockets. */
+  block(networks: readonly string[]): void {
+    this.#blocked = networkSetOf(networks);
+    for (const [browser, client] of this.#browsers) if (this.#isBlocked(client)) browser.terminate();
+  }
+
+  #isBlocked(client: string): boolean {
+    const ip = parseIp(withoutZone(client));
+    return ip !== undefined && this.#blocked.has(ip, 0, ip.length);
+  }
+
   /** Closes all sockets. Can be called twice. */
   close(): void {
     this.#isClosed = true;
     this.#scheduleTurns();
     this.#stopFollowing();
     this.#switchboard.close();
-    for (const browser of this.#browsers) {
+    for (const browser of this.#browsers.keys()) {
       browser.close(CLOSE_GOING_AWAY, 'this instance of the tracker stops');
       browser.terminate();
     }
   }
 
-  #refusal({ headers: { origin } }: IncomingMessage, allowance: Allowance | undefined): [number, string] | undefined {
+  #refusal(
+    { headers: { origin } }: IncomingMessage,
+    client: string | undefined,
+    allowance: Allowance | undefined,
+  ): [number, string] | undefined {
     const origins = this.#origins;
     if (origins?.length === 0) return [403, 'this tracker does not serve WebSocket; use its http or udp address'];
     // Only browsers send an origin. Other programs could send any.
@@ -111,6 +130,7 @@ export class WebSocketFrontEnd {
       return [403, 'pages of this site may not use this tracker (--websocket-origin)'];
     }
     if (allowance === undefined) return [400, 'the reverse proxy does not say clearly who sent this request'];
+    if (this.#isBlocked(client!)) return [403, NETWORK_BLOCKED];
     if (allowance.sockets >= allowance.maxSockets) {
       return [429, `your address has reached the limit of ${allowance.maxSockets} sockets (--address-sockets)`];
     }
@@ -127,9 +147,9 @@ export class WebSocketFrontEnd {
     return allowance;
   }
 
-  #serve(webSocket: WebSocket, socket: Socket, allowance: Allowance): void {
+  #serve(webSocket: WebSocket, socket: Socket, client: string, allowance: Allowance): void {
     const browser = new BrowserSocket(webSocket, socket, allowance, (data) => this.#receive(browser, data));
-    this.#browsers.add(browser);
+    this.#browsers.set(browser, client);
     allowance.sockets++;
     allowance.use(1);
     webSocket.on('close', () => {
@@ -155,13 +175,13 @@ export class WebSocketFrontEnd {
     const now = performance.now();
     this.#switchboard.turn();
     let heldBytes = 0;
-    for (const browser of this.#browsers) {
+    for (const browser of this.#browsers.keys()) {
       if (browser.turn(now)) this.#switchboard.expire(browser);
       heldBytes += browser.heldBytes;
     }
     if (heldBytes > MAX_HELD_BYTES) {
       const fairShare = MAX_HELD_BYTES / this.sockets;
-      for (const browser of this.#browsers) if (browser.heldBytes > fairShare) browser.terminate();
+      for (const browser of this.#browsers.keys()) if (browser.heldBytes > fairShare) browser.terminate();
     }
     for (const [source, allowance] of this.#sources) if (allowance.isUnused) this.#sources.delete(source);
     this.#scheduleTurns();

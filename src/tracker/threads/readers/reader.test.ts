@@ -32,7 +32,7 @@ test('a reader answers connects and unchanged announces without the writer, and 
     cluster.announce(3),
     cluster.announce(4, { port: 0 }),
   );
-  assert.deepEqual(idsOf(reader.ownReplies), [1, 3, 4]);
+  assert.deepEqual(idsOf(reader.ownReplies), [1, 3]);
   reader.deliver();
   assert.deepEqual(idsOf(reader.replies), [0, 1, 3, 4], 'the change is not durable yet');
   await settle();

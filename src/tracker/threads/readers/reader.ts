@@ -80,8 +80,6 @@ export class Reader {
     if (this.passing.hasPeer(announce) || this.#underWay.hasPeer(addressWords, 0, words)) return LOG;
     if (!this.state.admission.admits(infoHashWords, 0)) return LOG;
     const store = this.lookup.locateIn(swarm, announce);
-    // A client with port 0 is never listed.
-    if (addressWords[words - 1] === 0) return NOTHING;
     const need = this.lookup.needOf(announce, store, this.facts.seconds);
     return need === TOUCH && !this.passing.hasRoom ? NOTHING : need;
   }

@@ -1,5 +1,11 @@
 import type { Logger } from '../../../runtime/logger.ts';
-import { type AdminRequest, type Outcome, type Problem, STATUS_DONE } from '../../base/messages/forward-messages.ts';
+import {
+  type AdminRequest,
+  bodyOf,
+  type Outcome,
+  type Problem,
+  STATUS_DONE,
+} from '../../base/messages/forward-messages.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
 
 /** In a new cluster the feature level rises a moment after the first election. That is not worth a warning. */
@@ -16,10 +22,10 @@ export function becomePrivate(
   return async () => {
     if (!users.isWaiting || isAsking) return;
     isAsking = true;
-    const { status, body } = await ask({ type: 'change-private', change: { site: { isPrivate: true } } });
+    const outcome = await ask({ type: 'change-private', change: { site: { isPrivate: true } } });
     isAsking = false;
-    if (status === STATUS_DONE) return;
-    const { code, message } = JSON.parse(new TextDecoder().decode(body)) as Problem;
+    if (outcome.status === STATUS_DONE) return;
+    const { code, message } = bodyOf<Problem>(outcome);
     if (code !== 'OLD_MEMBERS') return;
     warnAt ??= performance.now() + QUIET_MS;
     if (performance.now() < warnAt) return;

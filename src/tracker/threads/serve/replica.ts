@@ -1,5 +1,6 @@
 import type { LogClient } from '../../../cluster/engine/log-client.ts';
 import type { Subscriber } from '../../../cluster/engine/subscription.ts';
+import type { NetworkSet } from '../../../net/cidr.ts';
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import { notify } from '../../../runtime/threads/answer-calls.ts';
 import { EXPIRY_TURN_MS } from '../../answering/expiry.ts';
@@ -29,11 +30,14 @@ export class Replica implements Subscriber {
   #isRestored = false;
   #publishedIndex = -1n;
   #publishedAt = performance.now();
+  #publishedNetworks: NetworkSet | undefined;
 
   constructor(parts: ReplicaParts, onDelivered: () => void) {
     this.#parts = parts;
     this.#onDelivered = onDelivered;
     this.hashes = new RecentHashes(parts.applied.value, parts.state.stateHash);
+    this.#publishNetworks();
+    parts.state.draft.onProgress = () => this.#beat();
   }
 
   apply(index: bigint, batch: Uint8Array): void {
@@ -57,6 +61,7 @@ export class Replica implements Subscriber {
   delivered(index: bigint): void {
     this.#parts.applied.advance(index);
     this.#onDelivered();
+    if (this.#parts.state.blockedNetworks.addresses !== this.#publishedNetworks) this.#publishNetworks();
     if (performance.now() - this.#publishedAt < PUBLISH_MS) return;
     // While this thread catches up, its timers get no turn. It does not hang, though.
     this.#beat();
@@ -76,6 +81,13 @@ export class Replica implements Subscriber {
     const hash = state.stateHash;
     notify<ServeNotice>({ type: 'state', index: applied.value, hash });
     log.reportState(applied.value, hash);
+  }
+
+  /** The main thread serves the browsers. */
+  #publishNetworks(): void {
+    const { addresses, all } = this.#parts.state.blockedNetworks;
+    this.#publishedNetworks = addresses;
+    notify<ServeNotice>({ type: 'blocked-networks', networks: [...all] });
   }
 
   #beat(): void {

@@ -8,6 +8,7 @@ import { STALL_TURN_MS, StallWatch } from '../../../runtime/threads/stall-watch.
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ThrownError } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
+import type { ImportPlan, ImportResult } from '../../base/admission.ts';
 import type { Calendar } from '../../base/calendar.ts';
 import {
   type HandedConnection,
@@ -15,7 +16,15 @@ import {
   type SecureConnection,
   type TrackerHttpRequest,
 } from '../../base/connections.ts';
-import { type AdminRequest, type Outcome, type Problem, STATUS_DONE } from '../../base/messages/forward-messages.ts';
+import {
+  type AdminRequest,
+  bodyOf,
+  type Outcome,
+  type Problem,
+  STATUS_DONE,
+} from '../../base/messages/forward-messages.ts';
+import type { PackedHashes } from '../../base/packed-hashes.ts';
+import { uploadList } from '../../forwarding/list-uploads.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
 import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 
@@ -44,6 +53,8 @@ export class ServeClient {
   /** For each HTTP client without a reply, a function that tells whether it still waits. */
   readonly #clients = new Map<number, () => Promise<boolean>>();
   #nextClient = 0;
+  #blockedNetworks: readonly string[] = [];
+  #onBlockedNetworks: ((networks: readonly string[]) => void) | undefined;
 
   /**
    * Starts the thread and resolves once it is listening.
@@ -97,8 +108,24 @@ export class ServeClient {
 
   /** Has the master carry out a request. @throws {ServeError} if it refuses; `code` is the master's */
   async ask(request: AdminRequest): Promise<void> {
-    const { status, body } = await this.thread.call('ask', request);
-    if (status !== STATUS_DONE) throw new ServeError(JSON.parse(new TextDecoder().decode(body)) as Problem);
+    await this.#ask(request);
+  }
+
+  /** @throws {ServeError} as `ask` */
+  importList(plan: ImportPlan, hashes: PackedHashes): Promise<ImportResult> {
+    return uploadList(plan, hashes, async (part) => bodyOf<{ result?: ImportResult }>(await this.#ask(part)).result);
+  }
+
+  async #ask(request: AdminRequest): Promise<Outcome> {
+    const outcome = await this.thread.call('ask', request);
+    if (outcome.status !== STATUS_DONE) throw new ServeError(bodyOf<Problem>(outcome));
+    return outcome;
+  }
+
+  /** Calls the listener now, and after each change. */
+  onBlockedNetworks(listener: (networks: readonly string[]) => void): void {
+    this.#onBlockedNetworks = listener;
+    listener(this.#blockedNetworks);
   }
 
   judge(infoHashes: readonly string[]): Promise<Verdict> {
@@ -129,10 +156,16 @@ export class ServeClient {
   #receive(notice: ServeNotice): void {
     if (notice.type === 'state') this.state = notice;
     else if (notice.type === 'calendar') this.calendar = notice.calendar;
+    else if (notice.type === 'blocked-networks') this.#block(notice.networks);
     else if (notice.type === 'loaded') this.#loaded.resolve();
     else if (notice.type === 'is-waiting') void this.#confirm(notice.client);
     else if (notice.type === 'secure-connection') void this.#handOverSecure(notice.connection);
     else this.#handOver(notice.connection);
+  }
+
+  #block(networks: readonly string[]): void {
+    this.#blockedNetworks = networks;
+    this.#onBlockedNetworks?.(networks);
   }
 
   async #handOverSecure({ fd, session, ...rest }: SecureConnection): Promise<void> {

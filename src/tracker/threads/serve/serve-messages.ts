@@ -1,6 +1,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { Certificate } from '../../../net/tls/certificate.ts';
 import type { OpenFailure } from '../../../net/udp/socket-set.ts';
+import type { AdmissionChange, AdmissionSummary, Impact, NetworkPeers } from '../../base/admission.ts';
 import type { Calendar } from '../../base/calendar.ts';
 import type { Configuration, SourceLimits } from '../../base/configuration.ts';
 import type { HandedConnection, SecureConnection } from '../../base/connections.ts';
@@ -42,6 +43,9 @@ export interface ServeCalls {
   confirm(client: number, isWaiting: boolean): void;
   /** Tells which of these contents browsers may announce. @param infoHashes with one character for each byte */
   judge(infoHashes: readonly string[]): Verdict;
+  admissionSummary(): AdmissionSummary;
+  impactOf(change: AdmissionChange): Impact;
+  busiestNetworks(): NetworkPeers[];
   useCertificate(certificate: Certificate): void;
   activity(): MemberActivity[];
   /** When the peers with these compact addresses were last seen, in seconds of cluster time; 0 for an unknown one. */
@@ -66,5 +70,7 @@ export type ServeNotice =
   /** Asks whether a `RemoteConnection` is still connected. */
   | { readonly type: 'is-waiting'; readonly client: number }
   | { readonly type: 'calendar'; readonly calendar: Calendar }
+  /** Sent after each change of them. */
+  | { readonly type: 'blocked-networks'; readonly networks: readonly string[] }
   /** Sent from time to time after a change. */
   | { readonly type: 'state'; readonly index: bigint; readonly hash: string };

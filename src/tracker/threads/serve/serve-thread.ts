@@ -6,12 +6,15 @@ import { loadNative } from '../../../net/platform.ts';
 import { keepCompiledCode } from '../../../runtime/compiled-code.ts';
 import { Logger } from '../../../runtime/logger.ts';
 import { usedMemoryBytes } from '../../../runtime/resources.ts';
+import { inSlices } from '../../../runtime/steps.ts';
 import { answerCalls, notify, reportFailure } from '../../../runtime/threads/answer-calls.ts';
+import { busiestNetworks, impactOf } from '../../answering/admission/peer-scans.ts';
 import { EXPIRY_TURN_MS, Expiry } from '../../answering/expiry.ts';
 import { Lifetimes } from '../../answering/lifetimes.ts';
 import { MasterDuties } from '../../answering/master-duties.ts';
 import {
   COUNTER,
+  GAUGE_AWAITS_LIST,
   GAUGE_CLUSTER_TIME_MS,
   GAUGE_CONTENTS_WITH_PEERS,
   GAUGE_PEERS,
@@ -35,6 +38,7 @@ import { ActivitySurvey, ownActivity } from '../inspection/activity-survey.ts';
 import { compareWithMembers } from '../inspection/agreement.ts';
 import { CalendarKeeper } from '../inspection/calendar-keeper.ts';
 import { LastSeenSurvey } from '../inspection/last-seen-survey.ts';
+import { AllowListWait } from './allow-list-wait.ts';
 import { becomePrivate } from './become-private.ts';
 import { type EntranceParts, type Entrances, openEntrances } from './entrances.ts';
 import { MemoryWatch } from './memory-watch.ts';
@@ -123,7 +127,13 @@ function startAnswering(loaded: Loaded) {
     logger,
     onChange: (changed) => notify<ServeNotice>({ type: 'calendar', calendar: changed }),
   });
+  const listWait = new AllowListWait(state, (isWaiting) => {
+    counters[GAUGE_AWAITS_LIST] = Number(isWaiting);
+  });
+  listWait.follow(log.status);
+  log.on('members', (status) => listWait.follow(status));
   const replica = new Replica({ log, state, applied, lag }, () => {
+    listWait.update();
     calendar.turn();
     duties.giveSecret();
     service.answerHeld();
@@ -153,6 +163,9 @@ function serve(parts: Running): void {
       allowNames: (networks) => service.namers.allow(networks),
       ask: (request) => service.admin.ask(request),
       judge: (infoHashes) => verdictOf(parts.state, infoHashes),
+      admissionSummary: () => parts.state.admissionSummary,
+      impactOf: (change) => inSlices(impactOf(parts.state, change)),
+      busiestNetworks: () => inSlices(busiestNetworks(parts.state.table)),
       activity: () => parts.survey.ask(),
       lastSeen: (infoHash, addresses) => parts.lastSeen.ask(infoHash, addresses),
       agreement: () => compareWithMembers(log, parts.applied, replica.hashes),

@@ -1,0 +1,54 @@
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
+import { inSlices } from '../../runtime/steps.ts';
+import { modeAfterImport } from '../answering/admission/admission-changes.ts';
+import { differenceOf } from '../answering/admission/list-difference.ts';
+import { levelProblem } from '../answering/users/required-level.ts';
+import type { ImportPlan, ImportResult } from '../base/admission.ts';
+import { LEVELS } from '../base/feature-levels.ts';
+import {
+  type AdminRequest,
+  bodyOf,
+  type Outcome,
+  type Problem,
+  STATUS_DONE,
+} from '../base/messages/forward-messages.ts';
+import { hashAt, type PackedHashes } from '../base/packed-hashes.ts';
+import type { TrackerState } from '../state/tracker-state.ts';
+
+/** This many info hashes fit into one request to the master, and so into one log entry. */
+const MAX_CHANGED = 5_000;
+
+interface Parts {
+  readonly log: ReplicatedLog;
+  readonly state: TrackerState;
+  ask(request: AdminRequest): Promise<Outcome>;
+}
+
+/** Imports a list while the cluster cannot store drafts yet. This instance compares the lists, and refuses a large change. */
+export async function importDuringUpgrade(
+  { log, state, ask }: Parts,
+  plan: ImportPlan,
+  hashes: PackedHashes,
+): Promise<ImportResult> {
+  const require = async (request: AdminRequest) => {
+    const outcome = await ask(request);
+    if (outcome.status === STATUS_DONE) return;
+    const { code, message } = bodyOf<Problem>(outcome);
+    throw new CodedError(code, message);
+  };
+  await require({ type: 'read-barrier' });
+  const { list } = plan;
+  const listed = state.admission[list];
+  const { added, removed } = await inSlices(differenceOf(listed, plan, hashes));
+  if (added.length + removed.length > MAX_CHANGED) {
+    throw levelProblem(log.status, LEVELS.blocking) ?? new CodedError('UNCERTAIN', 'the cluster was just upgraded');
+  }
+  const add = Array.from(added, (number) => formatInfoHash(hashAt(hashes, number)));
+  const remove = Array.from(removed, (id) => formatInfoHash(hashAt(listed.bytes, id)));
+  await require({ type: 'change-admission', change: { list, add, remove } });
+  const mode = modeAfterImport(plan, hashes, state.admission.modeName);
+  if (mode !== state.admission.modeName) await require({ type: 'change-admission', change: { mode } });
+  return { added: add.length, removed: remove.length, size: listed.size, mode };
+}

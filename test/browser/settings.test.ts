@@ -25,7 +25,9 @@ describe('the settings', { skip: browserMissing }, () => {
       .or(page.getByRole('dialog').getByRole('alert'))
       .innerText();
   const allowAllExceptDenied = async (page: Page, instance: SwarmkeeperInstance) => {
+    await page.getByRole('button', { name: 'Change …' }).click();
     await page.getByText('All except the deny-list', { exact: true }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Change' }).click();
     await waitFor('the mode', async () => (await admission(instance, 'deny')).mode === 'deny');
   };
 
@@ -46,22 +48,23 @@ describe('the settings', { skip: browserMissing }, () => {
         await settingsOf(slave),
         { servers: cluster.instances.map(({ url }) => url) },
         async (page) => {
-          await page.getByRole('radio', { name: 'Deny-list', exact: true }).check({ force: true });
-          await page.getByRole('textbox', { name: 'Add to the deny-list' }).fill(`${sha1.toUpperCase()} nonsense`);
-          const add = page.getByRole('button', { name: 'Add', exact: true });
+          const card = page.getByRole('region', { name: 'Allowed contents' });
+          const field = card.getByRole('textbox', { name: 'Block contents' });
+          await field.fill(`${sha1.toUpperCase()} nonsense`);
+          const add = card.getByRole('button', { name: 'Block', exact: true });
           await add.click();
           await page
             .getByText('“nonsense” is neither an info hash (40 hexadecimal digits) nor a magnet link')
             .waitFor();
           assert.deepEqual(await denied(), []);
-          await page.getByRole('textbox', { name: 'Add to the deny-list' }).fill(sha1.toUpperCase());
+          await field.fill(sha1.toUpperCase());
           await add.click();
-          const listed = page.getByRole('table', { name: 'The deny-list' }).getByText(sha1);
+          const listed = page.getByRole('table', { name: 'The deny-list' }).getByTitle(sha1);
           await listed.waitFor();
           assert.deepEqual(await denied(), [sha1]);
+          assert.equal((await admission(master, 'deny')).mode, 'deny');
 
-          await allowAllExceptDenied(page, master);
-          await page.getByRole('button', { name: /^Remove .* from the deny-list$/ }).click();
+          await card.getByRole('button', { name: /^Unblock/ }).click();
           await listed.waitFor({ state: 'detached' });
           assert.deepEqual(await denied(), []);
         },
@@ -146,7 +149,7 @@ describe('the settings', { skip: browserMissing }, () => {
         await page.getByRole('button', { name: 'Sign in' }).click();
       };
       await page.getByText('Sign in to change settings').waitFor();
-      assert.equal(await page.getByRole('button', { name: 'Add', exact: true }).count(), 0);
+      assert.equal(await page.getByRole('button', { name: 'Block', exact: true }).count(), 0);
       for (const [wrong, message] of [
         ['wrong', 'Wrong token'],
         [tokens.viewer, 'This token allows only reading'],

@@ -17,6 +17,7 @@ import { formatBytes } from '../../formatting/bytes.ts';
 import { formatMinute } from '../../formatting/durations.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { cluster, commitIndex, localTime } from '../../live/cluster-live.ts';
+import { useContentAdmission } from '../admission/content-admission.tsx';
 import { PeerPagesButton } from '../peer-pages.tsx';
 import { userCommand } from '../user-command.ts';
 import { magnetLink } from './magnet-link.ts';
@@ -31,18 +32,29 @@ export function ContentPage({ sha1 }: { sha1: string }) {
   const cursors = useCursors(sha1, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
   const path = `/api/v1/contents/${encodeURIComponent(sha1)}?limit=${PAGE_SIZE}&stale=true${after === undefined ? '' : `&after=${encodeURIComponent(after)}`}`;
-  const { data, error, busy } = useResource(
+  const { data, error, busy, reload } = useResource(
     path,
     (signal) => getJson<ContentDetail>(path, signal),
     commitIndex,
     isAged,
   );
 
-  if (data === undefined) {
-    const missing = error instanceof ApiFailure && (error.status === 404 || error.status === 400);
+  const admission = useContentAdmission(sha1, reload);
+
+  // A content that has been blocked or forgotten meanwhile still has its old data here.
+  const missing = error instanceof ApiFailure && (error.status === 404 || error.status === 400);
+  if (data === undefined || missing || admission?.refusal) {
+    const name = admission?.name ?? data?.name;
     return (
-      <Page title="Content" back={BACK}>
-        {missing && (
+      <Page
+        title={name ?? 'Content'}
+        heading={name ? <Name value={name} /> : undefined}
+        back={BACK}
+        actions={admission?.button}
+      >
+        {admission?.refusal}
+        {admission?.refusal && <Sha1 value={sha1} short={false} />}
+        {missing && !admission?.refusal && (
           <EmptyState icon="contents" title="The cluster does not know this content">
             {error.message}
           </EmptyState>
@@ -58,7 +70,12 @@ export function ContentPage({ sha1 }: { sha1: string }) {
       title={name ?? sha1}
       heading={<Name value={name} fallback={`${sha1.slice(0, 16)}…`} />}
       back={BACK}
-      actions={<PeerPagesButton label="Download" icon="download" primary path={`/contents?search=${sha1}`} />}
+      actions={
+        <>
+          {admission?.button}
+          <PeerPagesButton label="Download" icon="download" primary path={`/contents?search=${sha1}`} />
+        </>
+      }
     >
       {error !== undefined && <Banner tone="danger" title={error.message} />}
       <ListAge of={data} />

@@ -6,8 +6,8 @@ import { Banner } from '../../components/banner.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { Page } from '../../components/page.tsx';
 import { cluster, connection } from '../../live/cluster-live.ts';
+import { AdmissionCards } from '../admission/admission-cards.tsx';
 import { TokenForm } from '../sign-in/token-form.tsx';
-import { AdmissionCard } from './admission.tsx';
 import { ClusterFacts, InstanceFacts } from './instance-facts.tsx';
 import { MembersCard } from './members.tsx';
 
@@ -31,7 +31,7 @@ export function SettingsPage() {
             <TokenForm needs="administrator" title="Sign in to change settings and to see the admission lists" />
           )}
           <MembersCard settings={data} mayWrite={mayWrite} />
-          {mayWrite && <AdmissionCard />}
+          {mayWrite && <AdmissionCards />}
           <div class="columns">
             <InstanceFacts settings={data} />
             <ClusterFacts settings={data} />

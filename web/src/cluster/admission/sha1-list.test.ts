@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { inRequests, MAX_SHA1S, parseSha1List } from './sha1-list.ts';
+import { MAX_SHA1S, parseSha1List, requireSha1s } from './sha1-list.ts';
 
 const A = 'a'.repeat(40);
 const B = '0123456789'.repeat(4);
@@ -19,13 +19,8 @@ test('returns words that are not a sha1 separately', () => {
   assert.deepEqual(parseSha1List(' \n'), { sha1s: [], strangers: [] });
 });
 
-test('splits a long list into several requests', () => {
-  const sha1s = Array.from({ length: 2 * MAX_SHA1S + 1 }, (_, i) => i.toString(16).padStart(40, '0'));
-  const requests = inRequests(sha1s);
-  assert.deepEqual(
-    requests.map(({ length }) => length),
-    [MAX_SHA1S, MAX_SHA1S, 1],
-  );
-  assert.deepEqual(requests.flat(), sha1s);
-  assert.deepEqual(inRequests([]), []);
+test('a list that is too long for one change is refused whole', () => {
+  const sha1s = Array.from({ length: MAX_SHA1S + 1 }, (_, i) => i.toString(16).padStart(40, '0'));
+  assert.deepEqual(requireSha1s(sha1s.slice(1).join()), sha1s.slice(1));
+  assert.throws(() => requireSha1s(sha1s.join()), /admission import/);
 });

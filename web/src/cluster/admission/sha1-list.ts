@@ -1,6 +1,6 @@
 import { searchTerm } from '../../formatting/search-term.ts';
 
-/** The API's limit for one request. */
+/** The API's limit for one change. */
 export const MAX_SHA1S = 1_000;
 
 export interface Sha1List {
@@ -25,8 +25,14 @@ function sha1In(word: string): string | undefined {
   return /^[0-9a-f]{40}$/i.test(term) ? term.toLowerCase() : undefined;
 }
 
-/** Splits a list into parts that fit in one request. */
-export function inRequests(sha1s: readonly string[]): string[][] {
-  const count = Math.ceil(sha1s.length / MAX_SHA1S);
-  return Array.from({ length: count }, (_, i) => sha1s.slice(i * MAX_SHA1S, (i + 1) * MAX_SHA1S));
+/** Returns the sha1s for one change. @throws {Error} with a message for the user */
+export function requireSha1s(text: string): readonly string[] {
+  const { sha1s, strangers } = parseSha1List(text);
+  if (strangers.length > 0) {
+    throw new Error(`“${strangers[0].slice(0, 60)}” is neither an info hash (40 hexadecimal digits) nor a magnet link`);
+  }
+  if (sha1s.length === 0) throw new Error('Enter at least one info hash or magnet link');
+  // Several requests could fail halfway.
+  if (sha1s.length > MAX_SHA1S) throw new Error('For more than 1,000 entries, use “swarmkeeper admission import”');
+  return sha1s;
 }

@@ -1,8 +1,10 @@
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { StageMember } from '../faults/stage.ts';
+import { missingPrograms } from '../harness/programs.ts';
 import { causesNoElection } from './causes-no-election.ts';
 import { CUTS, type Cut, cutOff } from './cuts.ts';
+import { setFirewall } from './firewall.ts';
 import { missingForLan } from './lan.ts';
 import { scenesOnLan } from './lan-place.ts';
 
@@ -15,7 +17,7 @@ const isCutOff = (cut: Cut) =>
 
 test(
   'a slave that is cut off does not disturb the others, and catches up when it is back',
-  { skip: missingForLan() },
+  { skip: missingForLan() || missingPrograms('nft') },
   (t) =>
     scenesOnLan(
       t,
@@ -26,6 +28,19 @@ test(
           await lan.among([master.name, slave.name], { block: 'everything' });
           await loses(slave, master);
         }),
+        'if only small packets reach it, and the master and the slave itself warn of that': causesNoElection(
+          async ({ lan, master, slave }) => {
+            const { namespace } = lan.host(slave.name);
+            namespace.within(() => setFirewall(['meta length < 500 accept']));
+            for (const { name, api } of [master, slave]) {
+              await waitFor(`${name} to see that ${slave.name} is behind`, async () => {
+                const { members } = await api.cluster();
+                return members.some((each) => each.name === slave.name && each.isBehind);
+              });
+            }
+            namespace.within(() => setFirewall());
+          },
+        ),
       },
     ),
 );

@@ -13,19 +13,19 @@ export class BehindWatch {
   #aliveSince = new Map<MemberId, number>();
 
   /** @param now monotonic time in milliseconds, like all times in this class */
-  update({ members, master, commitIndex }: ClusterStatus, now: number): void {
-    // An instance that is behind learns how far the log goes only from the master's keepalives.
-    const ofMaster = members.find(({ id }) => id === master)?.appliedIndex ?? 0n;
-    this.#commits.push({ at: now, index: ofMaster > commitIndex ? ofMaster : commitIndex });
-    while (this.#commits.length > 1 && this.#commits[1].at <= now - BEHIND_MS) this.#commits.shift();
+  update({ members, commitIndex }: ClusterStatus, now: number): void {
     const living = members.filter(({ alive }) => alive);
+    // An instance that is behind may not even know the master. Only the keepalives tell it how far the log goes.
+    const index = living.reduce((most, { appliedIndex }) => (appliedIndex > most ? appliedIndex : most), commitIndex);
+    this.#commits.push({ at: now, index });
+    while (this.#commits.length > 1 && this.#commits[1].at <= now - BEHIND_MS) this.#commits.shift();
     this.#aliveSince = new Map(living.map(({ id }) => [id, this.#aliveSince.get(id) ?? now]));
   }
 
-  /** Returns the living members that are behind. Without a master, nobody can catch up, so nobody counts. */
+  /** Returns the living members that are behind. */
   behind({ members, master }: ClusterStatus, now: number): MemberId[] {
     const [oldest] = this.#commits;
-    if (master === undefined || oldest === undefined || oldest.at > now - BEHIND_MS) return [];
+    if (oldest === undefined || oldest.at > now - BEHIND_MS) return [];
     return members
       .filter(({ id, alive, appliedIndex }) => alive && id !== master && appliedIndex < oldest.index)
       .filter(({ id }) => (this.#aliveSince.get(id) ?? now) <= now - BEHIND_MS)

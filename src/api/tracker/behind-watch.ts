@@ -16,7 +16,8 @@ export class BehindWatch {
   update({ members, commitIndex }: ClusterStatus, now: number): void {
     const living = members.filter(({ alive }) => alive);
     // An instance that is behind may not even know the master. Only the keepalives tell it how far the log goes.
-    const index = living.reduce((most, { appliedIndex }) => (appliedIndex > most ? appliedIndex : most), commitIndex);
+    let index = commitIndex;
+    for (const { appliedIndex } of living) if (appliedIndex > index) index = appliedIndex;
     this.#commits.push({ at: now, index });
     while (this.#commits.length > 1 && this.#commits[1].at <= now - BEHIND_MS) this.#commits.shift();
     this.#aliveSince = new Map(living.map(({ id }) => [id, this.#aliveSince.get(id) ?? now]));

@@ -3,7 +3,7 @@
  *
  * It starts at zero with the cluster. The master advances it by its monotonic clock and writes it into every batch. Instances
  * that apply the batch continue from there, whatever they counted before they joined their cluster. Wall clocks are not used, so
- * changing them has no effect.
+ * changing them has no effect. The API converts it to dates with ../base/calendar.ts.
  */
 export class ClusterClock {
   readonly #monotonic: () => number;

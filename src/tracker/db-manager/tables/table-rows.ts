@@ -1,5 +1,5 @@
 // Reads PEER_INFO and CONTENTS unchanged. A page is a range of the primary key, and counting has a limit, so the size of a table
-// does not matter. Only a filter for peers reads whole tables: an index for it would double the cost of every row.
+// does not matter. But a filter for peers reads whole tables, because an index for it would double the cost of every row.
 
 import type { DatabaseSync } from 'node:sqlite';
 import { readMeta } from './table-loader.ts';

@@ -36,7 +36,7 @@ export function TablesPage() {
             is the torrent's info hash, not the checksum of a file.{' '}
             <span class="hide-below-tablet">
               <code>left</code> is the number of bytes that the peer lacked when its announce was last stored.{' '}
-              <code>last_seen</code> is that time, in seconds since the cluster was formed.
+              <code>last_seen</code> is that time, in seconds that the cluster has run.
             </span>
           </RowsCard>
         </>

@@ -12,6 +12,7 @@ test('reads the lists that other trackers and databases write', () => {
     '\ufeff# white-list',
     A.toUpperCase(),
     '',
+    ',"",',
     `  ${B}  # a film\r`,
     `${A},"another film",700`,
     `"${'b'.repeat(40)}";1`,

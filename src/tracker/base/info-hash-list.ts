@@ -13,8 +13,8 @@ const MAX_BAD_LINES = 10;
  * anything but a letter or a digit is a comment or another column.
  */
 const LINE = /^\s*"?([0-9a-f]{40})(?:[0-9a-f]{24})?(?![\p{L}\p{N}])/iu;
-/** Also the rule that psql, sqlite3 and PowerShell print below a header. */
-const EMPTY_LINE = /^[\s+|-]*(?:#.*)?$/s;
+/** Also an empty row of a spreadsheet, and the rule that psql, sqlite3 and PowerShell print below a header. */
+const EMPTY_LINE = /^[\s,;"+|-]*(?:#.*)?$/s;
 /** A line with this is a damaged entry, and no header. */
 const PART_OF_A_HASH = /[0-9a-f]{12}/i;
 

@@ -117,14 +117,14 @@ describe('the pages of the cluster', { skip: browserMissing }, () => {
     }));
     await announceContents((await cluster.master()).clientPort, [content, ...others]);
     const sha1 = Buffer.from(content.infoHash).toString('hex');
-    await new TrackerApi(watched).addToList('allow', content.infoHash);
+    await new TrackerApi(watched).addToList('deny', others[1].infoHash);
     // A dead member makes the pages show a warning.
     await dead.stop('SIGKILL');
     const shows: [path: string, shown: (page: Page) => Promise<void>][] = [
       ['/', (page) => page.getByText(`${dead.listening.name} is dead`).first().waitFor()],
       ['/contents', (page) => page.getByRole('table').getByRole('link').first().waitFor()],
       [`/contents/${sha1}`, (page) => page.getByText('127.0.0.1:6881').first().waitFor()],
-      ['/settings', (page) => page.getByRole('table').getByText(sha1).waitFor()],
+      ['/settings', (page) => page.getByRole('table', { name: 'The deny-list' }).getByRole('link').waitFor()],
     ];
     const servers = cluster.instances.map(({ url }) => url);
     await browser.visit(await new TrackerApi(watched).link(), { servers, serversMayGo: true }, async (page) => {

@@ -43,12 +43,10 @@ test('there is no limit without cgroups, or from groups that are not parents', (
   assert.equal(limitWith(t, '0::/../a', { 'memory.max': 500 }), Number.POSITIVE_INFINITY);
 });
 
-test("Node's own limit counts, unless it stands for none", (t) => {
-  const limit = t.mock.method(process, 'constrainedMemory');
-  const memoryWith = (bytes: number) => {
-    limit.mock.mockImplementation(() => bytes);
-    return ownResources().memoryBytes;
-  };
-  const all = Math.min(totalmem(), cgroupMemoryBytes());
-  assert.deepEqual([500, 0, 2 ** 64].map(memoryWith), [500, all, all]);
+test('a soft limit or a reservation is no limit', (t) => {
+  const first = { 'memory/memory.limit_in_bytes': 900, 'memory/memory.soft_limit_in_bytes': 1 };
+  assert.equal(limitWith(t, '4:memory:/', first), 900);
+  assert.equal(limitWith(t, '0::/', { 'memory.max': 900, 'memory.low': 1, 'memory.min': 1 }), 900);
+  t.mock.method(process, 'constrainedMemory', () => 1);
+  assert.equal(ownResources().memoryBytes, Math.min(totalmem(), cgroupMemoryBytes()));
 });

@@ -10,9 +10,8 @@ export interface Resources {
 
 /** Returns the resources of the machine, or less under the limits of a container, a systemd unit or a slice around them. */
 export function ownResources(): Resources {
-  // Node reads only the process's own cgroup. Without a limit, it returns 0 or a huge number.
-  const ownLimitBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY;
-  return { cores: availableParallelism(), memoryBytes: Math.min(ownLimitBytes, cgroupMemoryBytes(), totalmem()) };
+  // `process.constrainedMemory` would take a soft limit of cgroup version 1 for a limit, and it misses the limits of parents.
+  return { cores: availableParallelism(), memoryBytes: Math.min(cgroupMemoryBytes(), totalmem()) };
 }
 
 /** Returns the memory of the process that the system cannot take back. Outside Linux, this includes the files that it has mapped. */

@@ -92,7 +92,11 @@ test('a backup of any instance under load has everything that was acknowledged b
       const { members } = await api.settled();
       return members.length === 2 && members.every(({ stateHash }) => stateHash === members[0].stateHash);
     });
-    assert.equal(await sequence.heldBy(new TrackerApi(joining)), held);
+    const snapshots = join(joining.dataDir, 'snapshots');
+    await waitFor('it to delete the copy', async () => (await readdir(snapshots)).length === 0);
+    await joining.stop('SIGKILL');
+    await using again = await startSwarmkeeper({ dataDir: joining.dataDir, network, args });
+    assert.equal(await sequence.heldBy(new TrackerApi(again)), held);
   }
 });
 

@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { EtcdNodes } from '../harness/etcd-nodes.ts';
+import { missingPrograms } from '../harness/programs.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import {
   runSwarmkeeper,
@@ -32,10 +34,22 @@ function meetsSuccessor(instance: SwarmkeeperInstance) {
   });
 }
 
-for (const instances of [1, 3]) {
-  test(`a successor stops no cluster that runs, but that one serves nobody after a restart (${instances} instances)`, async () => {
+const CLUSTERS = [
+  { name: 'one instance', instances: 1 },
+  { name: 'three instances', instances: 3 },
+  { name: 'etcd', instances: 2, hasEtcd: true },
+];
+
+for (const { name, instances, hasEtcd } of CLUSTERS) {
+  const skip = hasEtcd && missingPrograms('etcd');
+  test(`a successor stops no cluster that runs, but that one serves nobody after a restart (${name})`, {
+    skip,
+  }, async (t) => {
+    const etcd = hasEtcd ? await EtcdNodes.start() : undefined;
+    t.after(() => etcd?.close());
+    const args = etcd ? ['--engine', 'etcd', '--etcd', etcd.urls.join(',')] : [];
     await using folder = await temporaryFolder();
-    await using cluster = await startCluster({ instances, electionTimeoutMs: 1_000 });
+    await using cluster = await startCluster({ instances, args, electionTimeoutMs: 1_000 });
     await using successor = await startSuccessor(cluster, folder.path);
     await Promise.all(cluster.instances.map(meetsSuccessor));
     if (instances > 1) {
@@ -68,6 +82,9 @@ for (const instances of [1, 3]) {
     ]);
     assert.equal(saved.code, 1);
     assert.equal(existsSync(file), false);
+    await old.process.until('the command', () =>
+      /to join the new cluster .*--data NEW-FOLDER/.test(old.process.stderr),
+    );
     const status = await runSwarmkeeper(['status', '--tracker', `127.0.0.1:${old.clientPort}`]);
     assert.match(status.stdout, /belongs to an old cluster.*so it serves nobody.*--data NEW-FOLDER/);
     await new TrackerApi(successor).addToList('deny', newInfoHash());

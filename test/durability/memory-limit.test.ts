@@ -5,7 +5,12 @@ import { test } from 'node:test';
 import { smallDisk, temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceMany } from '../harness/many-peers.ts';
-import { runSwarmkeeper, SWARMKEEPER, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import {
+  runSwarmkeeper,
+  SWARMKEEPER,
+  type SwarmkeeperInstance,
+  startSwarmkeeper,
+} from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 
 const LIMIT_BYTES = 200 << 20;
@@ -35,7 +40,18 @@ function watchPeak(pid: number) {
   return peak;
 }
 
-test('an instance warns before its memory is full, makes new peers wait, and fits into it at the next start', async (t) => {
+/** The caller watches the memory meanwhile. */
+async function assertCopiesFit(full: SwarmkeeperInstance, folder: string): Promise<void> {
+  const saved = await runSwarmkeeper(['backup', join(folder, 'backup'), '--tracker', `127.0.0.1:${full.clientPort}`]);
+  assert.equal(saved.code, 0, saved.stderr);
+  const list = await new TrackerApi(full).fetch('/stats?mode=tpbs&format=txt');
+  const text = await list.text();
+  assert.ok(list.ok || text.includes('too little memory left'), text.slice(0, 200));
+  await using joining = await startSwarmkeeper({ network: full.network, args: ['--expect', '2'] });
+  await new TrackerApi(joining).ready();
+}
+
+test('an instance warns before its memory is full, makes new peers wait, and keeps the limit for copies and at the next start', async (t) => {
   // This checks the right to mount.
   if (!smallDisk(t, '4k')) return;
   const folder = temporaryFolder();
@@ -63,6 +79,7 @@ test('an instance warns before its memory is full, makes new peers wait, and fit
     assert.equal(search.status, 503);
     assert.match(search.body.toString(), /too little memory left to search/);
     stopping.abort();
+    await assertCopiesFit(first, folder);
     t.diagnostic(`${await api.metric('peers')} peers, and a peak of ${peak.bytes >> 20} MiB`);
     assert.ok(peak.bytes < LIMIT_BYTES, `${peak.bytes} bytes`);
   }

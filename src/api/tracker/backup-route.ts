@@ -1,5 +1,6 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
+import { freeingChunks } from '../../runtime/free-chunks.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { ApiError } from '../api-errors.ts';
 import { ErrorSchema } from '../schemas.ts';
@@ -41,6 +42,7 @@ export function backupRoute(tracker: Tracker, rules: ClusterRules): FastifyPlugi
           content.destroy();
           throw new ApiError(503, 'NO_MAJORITY', NO_MAJORITY);
         }
+        freeingChunks(reply.raw);
         const day = header.createdAt.slice(0, 10);
         return reply
           .type('application/octet-stream')

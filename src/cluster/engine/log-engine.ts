@@ -7,6 +7,8 @@ import type { Refusal } from './log-messages.ts';
 export interface RestoredSnapshot {
   readonly index: number;
   readonly path: string;
+  /** Deletes the file. The engine then has no such snapshot. */
+  remove(): void;
 }
 
 /** A batch that a client wants to append to the log. */

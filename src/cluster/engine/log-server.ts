@@ -289,6 +289,7 @@ export class LogServer {
       case 'trimmable':
         this.#trimmable = Math.max(this.#trimmable, message.index);
         this.#isTrimDue = true;
+        this.#removeSpentSnapshot();
         break;
       case 'transfer':
         this.#engine.transferMastership().then(
@@ -303,6 +304,7 @@ export class LogServer {
         break;
       case 'state':
         this.#state = { index: message.index, hash: message.hash };
+        this.#removeSpentSnapshot();
         return;
       case 'snapshot-made': {
         const request = this.#snapshots.get(message.id);
@@ -463,6 +465,12 @@ export class LogServer {
     subscriber.sent = restored.index;
     this.#post(connection, { type: 'restored', index: restored.index, path: restored.path });
     return true;
+  }
+
+  /** A received snapshot is needed until the tables on disk have its data, and the tables in memory have loaded it. */
+  #removeSpentSnapshot(): void {
+    const { restored } = this.#engine;
+    if (restored && Math.min(this.#trimmable, this.#state?.index ?? 0) >= restored.index) restored.remove();
   }
 
   /** Trims a slice of the log. Returns true if another one is due. */

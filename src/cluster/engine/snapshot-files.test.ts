@@ -39,7 +39,7 @@ describe('SnapshotFiles', () => {
     const { index, path } = to.installed(7);
     assert.equal(index, 7);
     assert.deepEqual(readFileSync(path), content);
-    assert.deepEqual(new SnapshotFiles(folder, 7).restored, { index, path });
+    assert.partialDeepStrictEqual(new SnapshotFiles(folder, 7).restored, { index, path });
     assert.equal(new SnapshotFiles(folder, 8).restored, undefined);
     assert.throws(() => readFileSync(path), { code: 'ENOENT' });
   });

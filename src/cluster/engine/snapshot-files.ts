@@ -7,6 +7,7 @@ import { isIntact, LARGE_READS, packed, unpackFile } from '../../runtime/files/p
 import { makePrivate, PRIVATE_FILE, PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { replaceFile } from '../../runtime/files/replace-file.ts';
 import { syncFolderAsync } from '../../runtime/files/sync-to-disk.ts';
+import { freeingChunks } from '../../runtime/free-chunks.ts';
 import type { StageOutcome } from '../consensus/events.ts';
 import type { RestoredSnapshot } from './log-engine.ts';
 
@@ -25,7 +26,7 @@ import type { RestoredSnapshot } from './log-engine.ts';
  * | `backup`            | a copy that the tracker is about to send, see `BACKUP_COPY` |
  *
  * At most one of each is kept. Only a received file survives a restart, and only if the log begins after it. Until the tables
- * have been created from it, it is the only copy of the earlier data.
+ * have been created from it, it is the only copy of the earlier data. Then it is removed.
  */
 export class SnapshotFiles {
   readonly #folder: string;
@@ -46,10 +47,10 @@ export class SnapshotFiles {
     const path = join(this.#folder, keep);
     if (!existsSync(path)) return;
     makePrivate(path);
-    this.#restored = { index: baseIndex, path };
+    this.installed(baseIndex);
   }
 
-  /** The newest snapshot that was received and installed. */
+  /** The newest snapshot that was received and installed, until it is removed. */
   get restored(): RestoredSnapshot | undefined {
     return this.#restored;
   }
@@ -103,10 +104,14 @@ export class SnapshotFiles {
 
   /** Records that the log now begins after that snapshot. */
   installed(index: number): RestoredSnapshot {
-    const former = this.#restored;
-    this.#restored = { index, path: join(this.#folder, `received-${index}`) };
-    // Remove it asynchronously, because the log thread must never wait for the disk. If that fails, the next start removes it.
-    if (former !== undefined && former.index !== index) void rm(former.path, { force: true }).catch(() => {});
+    if (this.#restored?.index !== index) this.#restored?.remove();
+    const path = join(this.#folder, `received-${index}`);
+    const remove = () => {
+      this.#restored = undefined;
+      // The log thread must never wait for the disk. If this fails, the next start tries again.
+      void rm(path, { force: true }).catch(() => {});
+    };
+    this.#restored = { index, path, remove };
     return this.#restored;
   }
 
@@ -115,7 +120,8 @@ export class SnapshotFiles {
     const former = this.#made;
     if (former?.path === path) this.#made = undefined;
     try {
-      await pipeline(packed(createReadStream(file, LARGE_READS)), createWriteStream(path, { mode: PRIVATE_FILE }));
+      const target = freeingChunks(createWriteStream(path, { mode: PRIVATE_FILE }));
+      await pipeline(packed(createReadStream(file, LARGE_READS)), target);
       this.#made = { index, path, bytes: (await stat(path)).size };
     } catch (error) {
       await rm(path, { force: true });

@@ -468,6 +468,7 @@ export class RaftEngine implements LogEngine {
           if (this.#members.isReplaced) break;
           // A message that cannot be sent now counts as lost. The core sends it again if necessary.
           this.#options.transport.send(effect.message.to, kindOf(effect.message), encodeMessage(effect.message));
+          if (effect.message.type === 'snapshot-chunk') freeBuffer(effect.message.data);
           if (this.#options.logger.writes('debug'))
             logDecision(this.#options.logger, effect.message, (member) => this.#status.nameOf(member) || member);
           break;

@@ -1,7 +1,9 @@
 import { finished, pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { freeingChunks } from '../../../runtime/free-chunks.ts';
 import type { DumpFormat } from '../../../tracker/db-manager/dumps/dump-formats.ts';
+import { holdDump, piecesOf } from '../../../tracker/db-manager/dumps/held-dump.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
 import type { AddressOf } from '../../access/client-address.ts';
 import { sourceOf } from '../../access/request-limits.ts';
@@ -45,7 +47,9 @@ export class DumpSender {
   /** @throws {ApiError} TOO_MANY, or as `check` */
   async send(request: FastifyRequest, reply: FastifyReply, wish: DumpWish): Promise<FastifyReply> {
     if (!wish.isFresh) this.#admit(request, reply);
-    const { chunks, plainBytes } = await this.#tracker.dump(wish.format, wish.isFresh ?? false);
+    const dump = await this.#tracker.dump(wish.format, wish.isFresh ?? false);
+    finished(reply.raw, holdDump(dump));
+    const { chunks, plainBytes } = dump;
     // The tracker may have turned out to be private meanwhile.
     if (this.#tracker.isPrivate) this.#check(request);
     const isGzipped = wish.isGzipped || acceptsGzip(request.headers['accept-encoding']);
@@ -54,9 +58,12 @@ export class DumpSender {
       this.fullScrapes.count++;
       this.fullScrapes.bytes += bytes;
     }
-    const source = Readable.from(chunks, { objectMode: false });
+    const source = Readable.from(piecesOf(dump), { objectMode: false });
     // Fastify reports the errors of the stream that it sends.
-    const body = isGzipped ? source : pipeline(source, createGunzip(), () => {});
+    const body = isGzipped
+      ? source
+      : pipeline(source, freeingChunks(createGunzip({ chunkSize: Buffer.poolSize })), () => {});
+    freeingChunks(reply.raw);
     const late = setTimeout(() => reply.raw.destroy(), DOWNLOAD_MS).unref();
     body.once('close', () => clearTimeout(late));
     reply.headers({ 'content-type': 'text/plain', 'content-length': bytes, vary: 'accept-encoding' });

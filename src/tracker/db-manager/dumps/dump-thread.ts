@@ -1,6 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { closeQuietly } from '../../../runtime/files/sqlite-file.ts';
 import { answerCalls } from '../../../runtime/threads/answer-calls.ts';
+import { moving } from '../../../runtime/threads/thread-messages.ts';
 import { lowerThreadPriority } from '../../../runtime/threads/thread-priority.ts';
 import { openForContents, selectContents } from '../tables/select-contents.ts';
 import { type DumpRow, formatDump } from './dump-formats.ts';
@@ -10,7 +11,7 @@ import { gzipParts } from './gzip-parts.ts';
 // The thread that makes one dump from the tables. It only reads them, and has a low priority.
 
 /** Contents to read in one transaction. A longer one would delay the writer's checkpoints. */
-const CONTENTS_AT_ONCE = 10_000;
+const CONTENTS_AT_ONCE = 2_000;
 
 lowerThreadPriority();
 
@@ -18,7 +19,8 @@ answerCalls<DumpCalls>({
   make(path, format) {
     const db = openForContents(path);
     try {
-      return gzipParts(formatDump(format, pagesOf(db)));
+      const dump = gzipParts(formatDump(format, pagesOf(db)));
+      return moving(dump, ...dump.chunks);
     } finally {
       closeQuietly(db);
     }

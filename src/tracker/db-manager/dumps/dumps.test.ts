@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
@@ -6,6 +7,7 @@ import { type BencodeDictionary, decodeDictionary } from '../../../bittorrent/be
 import { type DumpFormat, formatDump } from './dump-formats.ts';
 import { DumpCache, LEAST_KEPT_MS } from './dumps.ts';
 import { type Gzipped, gzipParts } from './gzip-parts.ts';
+import { holdDump, piecesOf } from './held-dump.ts';
 
 const rows = Array.from({ length: 250 }, (_, i) => ({
   sha1: i.toString(16).padStart(2, '0').repeat(20),
@@ -65,4 +67,21 @@ test('clients share a dump until it expires, and only one is made at a time', as
   assert.equal((await cache.get('scrape', false)).plainBytes, 1);
   t.mock.timers.tick(1);
   assert.notEqual(cache.get('scrape', false), fresh);
+});
+
+test('a dump is freed once it is replaced or has expired, but not during a download', async (t) => {
+  t.mock.method(performance, 'now', () => 0);
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const text = randomBytes(600_000).toString('latin1');
+  const cache = new DumpCache(async () => gzipParts([text]));
+  const isFreed = ({ chunks }: Gzipped) => chunks.every(({ length }) => length === 0);
+  const first = await cache.get('text', true);
+  const endDownload = holdDump(first);
+  const second = await cache.get('text', true);
+  const third = await cache.get('text', true);
+  assert.equal(gunzipSync(Buffer.concat([...piecesOf(first)])).toString('latin1'), text);
+  assert.deepEqual([first, second, third].map(isFreed), [false, true, false]);
+  endDownload();
+  t.mock.timers.tick(LEAST_KEPT_MS);
+  assert.deepEqual([first, third].map(isFreed), [true, true]);
 });

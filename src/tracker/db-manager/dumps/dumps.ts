@@ -1,9 +1,11 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import { Queue } from '../../../runtime/queue.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { DumpFormat } from './dump-formats.ts';
 import type { Gzipped } from './gzip-parts.ts';
+import { holdDump } from './held-dump.ts';
 
 export interface DumpCalls {
   /** @param path the tables */
@@ -26,22 +28,32 @@ export class DumpCache {
   /** Dumps that have not been begun. They will include every change up to now. */
   readonly #waiting = new Map<DumpFormat, Promise<Gzipped>>();
   readonly #expiries = new Map<DumpFormat, NodeJS.Timeout>();
+  /** Each lets go of the latest dump of its format. */
+  readonly #releases = new Map<DumpFormat, () => void>();
   readonly #queue = new Queue();
 
   constructor(make: (format: DumpFormat) => Promise<Gzipped>) {
     this.#make = make;
   }
 
-  /** @param isFresh whether the dump must be begun after this call */
+  /**
+   * Call `holdDump` as soon as the result arrives, before any other wait.
+   * @param isFresh whether the dump must be begun after this call
+   */
   get(format: DumpFormat, isFresh: boolean): Promise<Gzipped> {
     const known = (isFresh ? this.#waiting : this.#latest).get(format);
     if (known !== undefined) return known;
     clearTimeout(this.#expiries.get(format));
     const dump: Promise<Gzipped> = this.#queue.run(async () => {
       this.#waiting.delete(format);
+      // Free the former dump first, but only after its callers have had their turn.
+      await turn();
+      this.#release(format);
       const beganAt = performance.now();
       try {
-        return await this.#make(format);
+        const made = await this.#make(format);
+        this.#releases.set(format, holdDump(made));
+        return made;
       } finally {
         // A failure is kept too, since it may have cost as much.
         const keptMs = Math.max(LEAST_KEPT_MS, KEPT_TIMES_THE_WORK * (performance.now() - beganAt));
@@ -54,7 +66,16 @@ export class DumpCache {
   }
 
   #keep(format: DumpFormat, ms: number): void {
-    this.#expiries.set(format, setTimeout(() => this.#latest.delete(format), ms).unref());
+    const expire = () => {
+      this.#latest.delete(format);
+      this.#release(format);
+    };
+    this.#expiries.set(format, setTimeout(expire, ms).unref());
+  }
+
+  #release(format: DumpFormat): void {
+    this.#releases.get(format)?.();
+    this.#releases.delete(format);
   }
 }
 
@@ -77,7 +98,6 @@ export class DumpThreads {
     if (this.#isClosed) throw dumpError(undefined);
     const thread = new ThreadCalls<DumpCalls>(workerUrl('./dump-thread', import.meta.url), {
       toError: dumpError,
-      isBusy: true,
     });
     this.#running.add(thread);
     try {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { EXPIRY_TURN_MS } from '../../answering/expiry.ts';
 import { MANY_PEERS } from '../../base/sizes.ts';
 import { MemoryWatch } from './memory-watch.ts';
 
@@ -30,7 +31,7 @@ function watching() {
 test('the memory is low before it is full, and neither level flickers', () => {
   const { levelAt } = watching();
   levelAt(0, 1_000_000);
-  const levels = [69, 71, 79, 81, 78, 76, 68, 66].map((mib) => levelAt(mib));
+  const levels = [69, 71, 79, 81, 78, 76, 68, 66].map((mib, i) => levelAt(mib, 1_200_000 + i * 200_000));
   assert.deepEqual(levels, ['enough', 'low', 'low', 'full', 'full', 'low', 'low', 'enough']);
 });
 
@@ -39,6 +40,18 @@ test('the room of peers that have left counts as free, unless the limit is very 
   assert.equal(levelAt(81, 2_000_000), 'full');
   assert.equal(levelAt(81, 500_000), 'enough');
   assert.equal(levelAt(91), 'full');
+});
+
+test('memory that is borrowed for a moment makes no peer wait, unless it stays or the limit is very near', () => {
+  const { levelAt } = watching();
+  levelAt(79, 1_000_000);
+  const levelAfter = (minutes: number, mib: number) =>
+    Array.from({ length: (minutes * 60_000) / EXPIRY_TURN_MS }, () => levelAt(mib)).at(-1);
+  assert.equal(levelAfter(1, 89), 'low');
+  assert.equal(levelAfter(1, 79), 'low');
+  assert.equal(levelAfter(3, 85), 'full');
+  assert.equal(levelAt(75), 'low');
+  assert.equal(levelAt(90), 'full');
 });
 
 test('a small tracker only warns', () => {

@@ -9,7 +9,7 @@ export const STARTING_MS = 5_000;
  * clients nor helps to elect a master, because the successor would lack every change that it accepts.
  *
  * A restore may also be a trial, so it never stops a cluster that runs: only a starting instance gives way, and it returns if the
- * other members keep a master without it. It does not return when the successor falls silent, which may only be a restart.
+ * other members keep a master without it. It does not return when the successor stops responding, which may only be a restart.
  */
 export class Replacement {
   /** The cluster to which this instance gives way; undefined if there is none. */

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { formatNetwork, parseNetwork } from '../net/cidr.ts';
 import { PageQuerySchema, Sha1Schema } from './schemas.ts';
 
 /** Maximum number of sha1s or networks in one change by JSON. */
@@ -46,16 +45,8 @@ const Sha1sSchema = z
   .min(1, { error: 'must name at least one sha1' })
   .max(MAX_ADMISSION_CHANGE, { error: `must name at most ${MAX_ADMISSION_CHANGE} sha1s; split the change` });
 
-const NOT_A_NETWORK = 'must be an address, or a network such as 192.0.2.0/24 or 2001:db8::/32';
 const NetworksSchema = z
-  .array(
-    z
-      .string({ error: NOT_A_NETWORK })
-      .trim()
-      .refine((text) => parseNetwork(text) !== undefined, { error: NOT_A_NETWORK, abort: true })
-      .overwrite((text) => formatNetwork(parseNetwork(text)!)),
-    { error: 'must be a list of networks' },
-  )
+  .array(z.string().trim().meta({ description: 'An address, or a network in CIDR notation' }), { error: 'must be a list of networks' })
   .min(1, { error: 'must name at least one network' })
   .max(MAX_ADMISSION_CHANGE, { error: `must name at most ${MAX_ADMISSION_CHANGE} networks; split the change` });
 
@@ -76,7 +67,7 @@ export type PreviewedChange = z.input<typeof PreviewedChangeSchema>;
 export const ImpactSchema = z
   .object({
     contents: z.number().meta({ description: 'Contents that would lose peers' }),
-    peers: z.number().meta({ description: 'Peers that are served now, and would not be' }),
+    peers: z.number().meta({ description: 'Peers that would be removed, or whose content would be refused' }),
   })
   .meta({ id: 'AdmissionImpact' });
 export type Impact = z.infer<typeof ImpactSchema>;

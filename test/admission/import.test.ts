@@ -90,6 +90,8 @@ test('no instance of a new cluster serves a content before the allow-list of one
   const file = join(folder.path, 'allowed.txt');
   const [unlisted, ...listed] = randomSha1s(COUNT);
   await writeFile(file, listed.join('\n'));
+  const state = join(folder.path, 'state');
+  await writeFile(state, `${listed[1]}:0:5\n`);
   const network = testNetwork();
   const ports = freePorts(3);
   const started = ports.map(async (port, number) => {
@@ -100,7 +102,7 @@ test('no instance of a new cluster serves a content before the allow-list of one
       '3',
       '--name',
       `i${number}`,
-      ...(number === 0 ? ['--allow-list', file] : []),
+      ...(number === 0 ? ['--allow-list', file, '--opentracker-state', state] : []),
     ];
     return instances.use(await startSwarmkeeper({ network, args }));
   });
@@ -110,13 +112,14 @@ test('no instance of a new cluster serves a content before the allow-list of one
       if (/served|does not serve/.test(reply)) return reply;
     }
   });
+  await Promise.allSettled(started);
   const [, other] = await Promise.all(started);
   for (const reply of await Promise.all(firstReplies)) assert.match(String(reply), /does not serve/);
   const blocked = await admission(other, 'remove', listed[0]);
   assert.match(blocked.stderr, /i0 replaces the allow-list with .*allowed\.txt/);
 });
 
-test(`beside ${LAST_RELEASE.version}, a small import works, and a large one or a blocked network changes nothing`, async () => {
+test(`beside ${LAST_RELEASE.version}, a change either takes effect or is refused`, async () => {
   await using folder = await temporaryFolder();
   const file = join(folder.path, 'contents.txt');
   const network = testNetwork();
@@ -132,9 +135,19 @@ test(`beside ${LAST_RELEASE.version}, a small import works, and a large one or a
     'the instance to join',
     async () => (await new TrackerApi(upgraded).request('GET', '/readyz')).status === 200,
   );
+  assert.match((await admission(old, 'unblock', sha1s[0])).stderr, /runs an older release/);
+  assert.equal((await admission(upgraded, 'block', sha1s[0])).code, 0);
+  assert.equal((await new TrackerApi(old).admission('deny')).mode, 'deny');
   assert.equal((await admission(upgraded, 'import', file, '--list', 'deny')).code, 0);
   await writeFile(file, sha1s.join('\n'));
   assert.match((await admission(upgraded, 'import', file, '--list', 'deny')).stderr, /upgrade every member/);
   assert.match((await admission(upgraded, 'block', '192.0.2.0/24')).stderr, /upgrade every member/);
-  assert.deepEqual(await new TrackerApi(old).admission('deny'), { mode: 'deny', sha1s: sha1s.slice(0, 3), next: null });
+  await using follower = await startSwarmkeeper({
+    network,
+    args: ['--name', 'follower', '--expect', '2', '--allow-list', file],
+  });
+  await waitFor('the followed list', async () => (await new TrackerApi(follower).admissionSummary()).mode === 'allow');
+  assert.equal(await sizeAt(follower), sha1s.length);
+  assert.match((await admission(follower, 'block', sha1s[9])).stderr, /upgrade every member/);
+  assert.deepEqual((await new TrackerApi(old).admission('deny')).sha1s, sha1s.slice(0, 3));
 });

@@ -101,7 +101,7 @@ test('stores each network in one notation, and refuses other text', async () => 
   assert.equal((await send('POST', '192.0.2.7/24', ' 2001:DB8:0::1/32', '::ffff:198.51.100.1')).statusCode, 204);
   assert.equal((await send('DELETE', '192.0.2.255/24')).statusCode, 204);
   for (const bad of ['', '192.0.2.0/33', 'example.org', '192.0.2/24']) {
-    assert.match((await send('POST', '10.0.0.0/8', bad)).json().error.message, /networks\.1 must be an address/);
+    assert.match((await send('POST', '10.0.0.0/8', bad)).json().error.message, /must be an address/);
   }
   const { blockedNetworks } = (await app.inject('/api/v1/admission/summary')).json();
   assert.deepEqual(blockedNetworks, ['2001:db8::/32', '198.51.100.1/32']);

@@ -1,5 +1,7 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
+import { formatNetwork, parseNetwork } from '../../net/cidr.ts';
+import { ApiError } from '../api-errors.ts';
 import { followedListOf } from '../../tracker/base/admission.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import {
@@ -85,7 +87,7 @@ export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
         body: PreviewedChangeSchema,
         response: { 200: ImpactSchema, 400: ErrorSchema },
       },
-      handler: ({ body }) => tracker.impactOf(body),
+      handler: ({ body }) => tracker.impactOf('blockNetworks' in body ? { blockNetworks: body.blockNetworks.map(checkedNetwork) } : body),
     });
 
     app.route({
@@ -99,7 +101,7 @@ export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
         response: CHANGE_REPLIES,
       },
       handler: async ({ body: { networks } }, reply) => {
-        await tracker.changeAdmission({ blockNetworks: networks });
+        await tracker.changeAdmission({ blockNetworks: networks.map(checkedNetwork) });
         return reply.status(204).send();
       },
     });
@@ -115,7 +117,7 @@ export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
         response: CHANGE_REPLIES,
       },
       handler: async ({ body: { networks } }, reply) => {
-        await tracker.changeAdmission({ unblockNetworks: networks });
+        await tracker.changeAdmission({ unblockNetworks: networks.map(checkedNetwork) });
         return reply.status(204).send();
       },
     });
@@ -171,4 +173,11 @@ export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
       },
     });
   };
+}
+
+/** Returns the one notation in which the cluster stores a network. */
+function checkedNetwork(text: string): string {
+  const network = parseNetwork(text);
+  if (network !== undefined) return formatNetwork(network);
+  throw new ApiError(400, 'BAD_REQUEST', `"${text}" must be an address, or a network such as 192.0.2.0/24 or 2001:db8::/32`);
 }

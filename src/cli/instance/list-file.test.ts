@@ -159,3 +159,15 @@ test('a list that waits for long says once what it waits for', async (t) => {
   t.mock.timers.tick(3 * QUIET_WAIT_MS);
   assert.equal(said.length, 2);
 });
+
+test('a list that waits for a master is stored, although its file has become unusable', async (t) => {
+  const tracker = new MemoryTracker();
+  tracker.failChangesWith = new NotMasterError(undefined);
+  const { path, follower, said, listed } = await follow(t, A, { tracker });
+  writeFileSync(path, 'ERROR: no connection');
+  follower.refresh();
+  await waitFor('the warning', () => said.length === 1);
+  tracker.failChangesWith = undefined;
+  await waitFor('the list', () => said.length === 2);
+  assert.deepEqual(await listed(), ['allow', A]);
+});

@@ -17,6 +17,10 @@ export interface ListFile extends InfoHashList, FollowedList {
   readonly version: string;
 }
 
+interface WantedList extends ListFile {
+  readonly isFinished: boolean;
+}
+
 /** A list that has waited this long for the master says so, once. */
 export const QUIET_WAIT_MS = 5_000;
 
@@ -60,6 +64,8 @@ export class ListFollower {
   #read = { version: '', isFinished: true };
   /** Whether the file must be read again. */
   #isOutdated = false;
+  /** The newest usable content of the file, until it is stored. */
+  #wanted: WantedList | undefined;
   #work: Promise<void> | undefined;
   /** For how long the cluster has refused the list; undefined if it has not. */
   #waitedMs: number | undefined;
@@ -72,8 +78,9 @@ export class ListFollower {
     this.#followed = { path: file.path, list: file.list };
     this.#signal = signal;
     this.#watch = new ListFileWatch(file.path);
+    this.#take(file);
     this.begun = new Promise((onTried) => {
-      this.#work = this.#store(file, onTried).then(() => this.#catchUp());
+      this.#work = this.#catchUp(onTried);
     });
     const looks = setInterval(() => this.#look(), LOOK_MS).unref();
     signal.addEventListener('abort', () => clearInterval(looks));
@@ -104,21 +111,40 @@ export class ListFollower {
     this.#work ??= this.#catchUp();
   }
 
-  /** Holds one version of the file at a time, because a long list takes much memory. */
-  async #catchUp(): Promise<void> {
-    while (this.#isOutdated && !this.#signal.aborted) {
-      this.#isOutdated = false;
-      // A file that cannot be used is read again only after its next change.
-      this.#read = { version: versionOf(this.#followed.path), isFinished: true };
-      try {
-        const file = await readFollowedList(this.#followed);
-        for (const problem of problemsOfList(file)) this.#logger.warn(problem);
-        await this.#store(file);
-      } catch (error) {
-        this.#logger.warn(`the ${this.#followed.list}-list stays as it was: ${(error as Error).message}`);
-      }
-    }
+  async #catchUp(onTried = () => {}): Promise<void> {
+    do {
+      if (this.#isOutdated) await this.#readFile();
+      const isOver = this.#wanted === undefined || (await this.#tryToStore(this.#wanted));
+      onTried();
+      if (isOver) this.#want(undefined);
+      else await pause(RETRY_MS, undefined, { ref: false });
+    } while ((this.#isOutdated || this.#wanted !== undefined) && !this.#signal.aborted);
     this.#work = undefined;
+  }
+
+  async #readFile(): Promise<void> {
+    this.#isOutdated = false;
+    // A file that cannot be used is read again only after its next change.
+    this.#read = { version: versionOf(this.#followed.path), isFinished: true };
+    try {
+      const file = await readFollowedList(this.#followed);
+      for (const problem of problemsOfList(file)) this.#logger.warn(problem);
+      this.#take(file);
+    } catch (error) {
+      this.#logger.warn(`the ${this.#followed.list}-list stays as it was: ${(error as Error).message}`);
+    }
+  }
+
+  #take(file: ListFile): void {
+    const isFinished = this.#watch.isFinished(file.version);
+    this.#read = { version: file.version, isFinished };
+    this.#want({ ...file, isFinished });
+  }
+
+  #want(file: WantedList | undefined): void {
+    if (this.#wanted !== undefined) freeBuffer(this.#wanted.infoHashes);
+    if (file === undefined) this.#waitedMs = undefined;
+    this.#wanted = file;
   }
 
   #countWait(): void {
@@ -128,21 +154,8 @@ export class ListFollower {
       this.#logger.warn(`${this.#followed.path} is not in force yet: ${this.#obstacle}`);
   }
 
-  /** Tries until the file is stored, is refused permanently, or is outdated. Never rejects. */
-  async #store(file: ListFile, onTried = () => {}): Promise<void> {
-    const isFinished = this.#watch.isFinished(file.version);
-    this.#read = { version: file.version, isFinished };
-    for (; !this.#signal.aborted; await pause(RETRY_MS, undefined, { ref: false })) {
-      const isOver = await this.#tryToStore(file, isFinished);
-      onTried();
-      if (isOver) this.#waitedMs = undefined;
-      if (isOver || this.#isOutdated) break;
-    }
-    freeBuffer(file.infoHashes);
-  }
-
   /** Returns false if it should be tried again. */
-  async #tryToStore({ path, list, infoHashes }: ListFile, isFinished: boolean): Promise<boolean> {
+  async #tryToStore({ path, list, infoHashes, isFinished }: WantedList): Promise<boolean> {
     try {
       await this.#tracker.readBarrier();
       const plan = { list, action: isFinished ? 'replace' : 'add', setsMode: true } as const;
@@ -155,8 +168,8 @@ export class ListFollower {
         this.#logger.answer(`${path} ${UNFINISHED} (${added} added)`);
       }
     } catch (error) {
-      const { code, message } = error as CommandError;
-      if (mayPass(error) || code === 'OLD_MEMBERS') {
+      const { message } = error as Error;
+      if (mayPass(error)) {
         this.#obstacle = message;
         this.#waitedMs ??= 0;
         return false;

@@ -10,9 +10,15 @@ export interface Shortages {
   tablesAreBehind(): boolean;
   /** The state of the member that has the least memory left. */
   memory(): MemoryLevel;
+  /** How far this instance is below its memory limit. */
+  spareBytes(): number;
 }
 
-export const NO_SHORTAGES: Shortages = { tablesAreBehind: () => false, memory: () => 'enough' };
+export const NO_SHORTAGES: Shortages = {
+  tablesAreBehind: () => false,
+  memory: () => 'enough',
+  spareBytes: () => Number.POSITIVE_INFINITY,
+};
 
 /** Tells the master how much more the table can take. It checks this before it logs a change, so that no replica runs out of room. */
 export class TableRoom {

@@ -47,7 +47,7 @@ export interface ListChange {
 export interface ImportPlan {
   readonly list: AdmissionList;
   readonly action: 'add' | 'remove' | 'replace';
-  /** Whether the mode becomes that of the list in the same step. */
+  /** True for a followed file: the mode becomes that of the list in the same step. */
   readonly setsMode?: boolean | undefined;
 }
 

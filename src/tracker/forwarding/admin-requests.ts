@@ -6,8 +6,9 @@ import { readIndex } from '../answering/read-index.ts';
 import { forAnyMaster, omitsFactors } from '../answering/users/forwarded-change.ts';
 import { PrivateChanges } from '../answering/users/private-changes.ts';
 import { levelOf, levelProblem } from '../answering/users/required-level.ts';
-import type { AdmissionChange, ImportResult } from '../base/admission.ts';
+import type { AdmissionChange, ImportPlan, ImportResult } from '../base/admission.ts';
 import { LEVELS } from '../base/feature-levels.ts';
+import { parseInfoHashList } from '../base/info-hash-list.ts';
 import {
   type AdminRequest,
   bodyOf,
@@ -16,6 +17,7 @@ import {
   refused,
   STATUS_DONE,
 } from '../base/messages/forward-messages.ts';
+import type { PackedHashes } from '../base/packed-hashes.ts';
 import type { AppliedIndex } from '../state/applied-index.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import { importDuringUpgrade } from './import-during-upgrade.ts';
@@ -42,9 +44,7 @@ export class AdminRequests {
     this.#privateChanges = new PrivateChanges(log, state, groups, queue);
     this.#admissionChanges = new AdmissionChanges({ ...options, queue });
     this.#uploads = new ListUploads((plan, hashes) =>
-      this.#hasDrafts
-        ? this.#admissionChanges.import(plan, hashes)
-        : importDuringUpgrade({ log, state, ask: (request) => this.ask(request) }, plan, hashes),
+      this.#hasDrafts ? this.#admissionChanges.import(plan, hashes) : this.#importDuringUpgrade(plan, hashes),
     );
   }
 
@@ -63,7 +63,21 @@ export class AdminRequests {
       const problem = levelProblem(this.#log.status, LEVELS.blocking);
       if (problem) return refused(problem);
     }
-    if (request.type === 'import-list' && !this.#hasDrafts) return this.answer(request);
+    if (this.#hasDrafts) return this.#askMaster(request);
+    if (request.type === 'import-list') return this.answer(request);
+    const denied = request.type === 'change-admission' ? deniedBy(request.change) : [];
+    if (denied.length === 0) return this.#askMaster(request);
+    // A master of the previous release would not bring these into force.
+    const { infoHashes } = parseInfoHashList(denied.join('\n'));
+    return this.#importDuringUpgrade({ list: 'deny', action: 'add' }, infoHashes).then(done, refused);
+  }
+
+  #importDuringUpgrade(plan: ImportPlan, hashes: PackedHashes): Promise<ImportResult> {
+    const ask = (request: AdminRequest) => this.#askMaster(request);
+    return importDuringUpgrade({ log: this.#log, state: this.#state, ask }, plan, hashes);
+  }
+
+  async #askMaster(request: AdminRequest): Promise<Outcome> {
     if (this.#log.mayAnswer() || !this.#forwarder.canForward) return this.answer(request);
     // A master of an earlier release cannot read these requests.
     const problem =
@@ -143,6 +157,10 @@ function doneWithImport(imported: (ImportResult & { readonly index?: bigint }) |
 
 function doneWith(body: object): Outcome {
   return { status: STATUS_DONE, body: new TextEncoder().encode(JSON.stringify(body)) };
+}
+
+function deniedBy(change: AdmissionChange): readonly string[] {
+  return ('list' in change && change.list === 'deny' && change.add) || [];
 }
 
 function isOfNetworks(change: AdmissionChange): boolean {

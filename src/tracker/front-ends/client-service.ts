@@ -58,8 +58,7 @@ export class ClientService {
     this.#feed = new RenewalFeed(log, state);
     const { namers, room } = this;
     const sender = new PeerInfoSender({ ...options, groups, localPeers, namers, room, feed: this.#feed });
-    const { tablesAreBehind } = shortages;
-    const privateGate = new PrivateGate({ ...options, sender, groups, tablesAreBehind });
+    const privateGate = new PrivateGate({ ...options, sender, groups, tablesAreBehind: shortages.tablesAreBehind });
     const common = { state, sender, privateGate, groups, counters };
     const late = new LateDatagrams(this.#stalls, state.users, counters);
     const forwarder = new RequestForwarder(log, counters, late);
@@ -68,7 +67,7 @@ export class ClientService {
     );
     this.groups = groups;
     this.http = new HttpHandler({ ...common, log, forwarder, localPeers, stalls: this.#stalls });
-    this.admin = new AdminRequests({ log, state, applied, groups, forwarder, tablesAreBehind });
+    this.admin = new AdminRequests({ log, state, applied, groups, forwarder, shortages });
     this.#log = log;
     this.#applied = applied;
     this.#forwarder = forwarder;

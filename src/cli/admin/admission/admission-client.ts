@@ -7,6 +7,7 @@ import {
   type PreviewedChange,
 } from '../../../api/admission-schemas.ts';
 import type { AdmissionList } from '../../../tracker/base/admission.ts';
+import { CommandError } from '../../command-error.ts';
 import { printError } from '../../terminal/output.ts';
 import { type AskOptions, askApi, askChange } from '../../tracker-client/api-client.ts';
 import { PATIENCE_MS, repeated } from '../../tracker-client/repeated.ts';
@@ -18,7 +19,14 @@ const ROUTE = '/api/v1/admission';
 export class AdmissionClient {
   readonly #access: AdminAccess;
 
-  constructor(access: AdminAccess) {
+  /** Asks a first question. That finds the token, so that a long request is sent only once, and it fails if the instance is too old. */
+  static async open(access: AdminAccess): Promise<AdmissionClient> {
+    const client = new AdmissionClient(access);
+    await client.summary();
+    return client;
+  }
+
+  private constructor(access: AdminAccess) {
     this.#access = access;
   }
 
@@ -41,7 +49,10 @@ export class AdmissionClient {
   }
 
   summary(): Promise<AdmissionSummary> {
-    return this.ask('/summary', AdmissionSummarySchema);
+    return this.ask('/summary', AdmissionSummarySchema).catch((error: CommandError) => {
+      if (error.code !== 'NOT_FOUND') throw error;
+      throw new CommandError('OLD_MEMBERS', 'this instance runs an older release; upgrade it, or use its own command');
+    });
   }
 
   impactOf(body: PreviewedChange): Promise<Impact> {

@@ -42,7 +42,7 @@ export function admissionCommand() {
     )
     .action(async (action, values, { list, replace = false, json = false, ...options }, command) => {
       checkUsage(action, values, command);
-      const connect = async () => new AdmissionClient(await AdminAccess.open(options));
+      const connect = async () => await AdmissionClient.open(await AdminAccess.open(options));
       if (action === 'show') return show(await connect(), list, json);
       if (action === 'networks') return showBusiestNetworks(await connect(), json);
       if (action === 'mode') {

@@ -32,7 +32,6 @@ export async function readImport(path: string, { action }: ImportPlan): Promise<
 export async function importList(client: AdmissionClient, plan: ImportPlan, file: InfoHashList, json: boolean) {
   const { list, action } = plan;
   const { infoHashes, duplicates, badLines } = file;
-  // This also finds the token, so that the long request is sent only once.
   const before = await client.summary();
   const request = { method: 'POST', text: textOf(infoHashes), timeoutMs: IMPORT_MS } as const;
   const result = await client.ask(`/${list}/import?action=${action}`, ImportResultSchema, request);

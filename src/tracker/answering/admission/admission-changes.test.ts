@@ -10,11 +10,13 @@ import { scaled } from '../../../runtime/testing/variants.ts';
 import type { AdmissionChange, ImportPlan } from '../../base/admission.ts';
 import { parseInfoHashList } from '../../base/info-hash-list.ts';
 import { ADMISSION_OPERATION_BYTES, BATCH_HEADER_BYTES, MAX_OPERATION_BYTES } from '../../base/log/operations.ts';
+import { sortedSet } from '../../base/packed-hashes.ts';
 import { loadState } from '../../db-manager/loading/load-state.ts';
 import { TrackerDatabase } from '../../db-manager/tables/database.ts';
 import type { IndexedBatch } from '../../db-manager/tables/visit-operations.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { TestCluster, type TestInstance } from '../../testing/test-cluster.ts';
+import { NO_SHORTAGES } from '../table-room.ts';
 import { AdmissionChanges } from './admission-changes.ts';
 
 const SHA1S = Array.from({ length: 16 }, (_, number) => number.toString(16).repeat(40));
@@ -63,9 +65,9 @@ function anyWish(random: Random): Wish {
   ]);
 }
 
-function changesOf({ log, state, service }: TestInstance): AdmissionChanges {
+function changesOf({ log, state, service }: TestInstance, shortages = NO_SHORTAGES): AdmissionChanges {
   const parts = { log, state, groups: service.groups, queue: new Queue() };
-  return new AdmissionChanges({ ...parts, tablesAreBehind: () => false, partBytes: PART_BYTES });
+  return new AdmissionChanges({ ...parts, shortages, partBytes: PART_BYTES });
 }
 
 async function race(t: TestContext, seed: number): Promise<void> {
@@ -219,4 +221,12 @@ test('the next master removes the blocked peers that the last one has left', asy
   two.service.turn();
   await cluster.settle();
   assert.equal(two.state.table.peers, 0);
+});
+
+test('an import that would exceed the memory limit changes nothing', async (t) => {
+  const [master] = new TestCluster(t).instances;
+  const hashes = sortedSet(new Uint8Array(new Random(1).bytes(20 * 50_000)));
+  const changes = changesOf(master, { ...NO_SHORTAGES, spareBytes: () => 1 << 20 });
+  await assert.rejects(changes.import({ list: 'allow', action: 'add' }, hashes), /needs .* of memory/);
+  assert.deepEqual(master.log.proposed, []);
 });

@@ -4,6 +4,7 @@ import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { type ReplicatedLog, UncertainError } from '../../../cluster/replicated-log.ts';
 import type { Queue } from '../../../runtime/queue.ts';
 import { inSlices } from '../../../runtime/steps.ts';
+import { formatBytes } from '../../../runtime/text/format-bytes.ts';
 import {
   type AdmissionChange,
   AdmissionError,
@@ -26,6 +27,7 @@ import {
 import { countOf, hashAt, type PackedHashes } from '../../base/packed-hashes.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { type LogGroups, MAX_BATCH_BYTES } from '../log-group.ts';
+import type { Shortages } from '../table-room.ts';
 import { removeBlockedPeers } from './blocked-peers.ts';
 import { differenceOf, type ListDifference, requireRoom } from './list-difference.ts';
 import { Mastership } from './mastership.ts';
@@ -36,18 +38,22 @@ export interface AdmissionChangesOptions {
   readonly groups: LogGroups;
   /** Has every change of the lists, so that each is checked against the result of all earlier ones. */
   readonly queue: Queue;
-  readonly tablesAreBehind: () => boolean;
+  readonly shortages: Shortages;
   /** Bounds a part of a draft. */
   readonly partBytes?: number;
 }
 
 /** How often an import looks whether the tables have caught up. */
 const TABLES_POLL_MS = 20;
+/** A change is held in the log, in the draft and for the tables. An entry stays in the list, and in its hash table. */
+const BYTES_PER_CHANGE = 80;
+const BYTES_PER_ENTRY = 45;
+const NEGLIGIBLE_BYTES = 4 << 20;
 
 /** Writes changes of the mode, the lists and the blocked networks to the log, on the master. */
 export class AdmissionChanges {
   readonly #options: AdmissionChangesOptions;
-  /** The term in which this instance has last tidied up after earlier masters. */
+  /** The term in which this instance has last tidied up after interrupted changes. */
   #tidiedTerm: bigint | undefined;
 
   constructor(options: AdmissionChangesOptions) {
@@ -75,13 +81,14 @@ export class AdmissionChanges {
       const { admission } = this.#options.state;
       const listed = admission[plan.list];
       const difference = await inSlices(differenceOf(listed, plan, hashes));
+      this.#requireMemory(difference);
       const mode = modeAfterImport(plan, hashes, admission.modeName);
       const index = await this.#writeDraft(mastership, this.#partsOf(plan, hashes, difference, mode));
       return { added: difference.added.length, removed: difference.removed.length, size: listed.size, mode, index };
     });
   }
 
-  /** Drops the draft of an earlier master, and removes the blocked peers that it has left. Call this several times a second. */
+  /** Drops an unfinished draft, and removes blocked peers that are still listed. Call this several times a second. */
   turn(): void {
     const { log, state, groups } = this.#options;
     if (!log.mayAnswer() || this.#tidiedTerm === log.status.term) return;
@@ -90,14 +97,19 @@ export class AdmissionChanges {
       if (state.draft.open !== undefined) await this.#writePart(mastership, 0, true, true, new Uint8Array(0));
       if (state.blockedNetworks.all.size > 0) await removeBlockedPeers(mastership, state, groups);
     });
-    tidied.catch(() => {
-      this.#tidiedTerm = undefined;
-    });
+    // The next turn tries again.
+    tidied.catch(() => {});
   }
 
-  #inTurn<Result>(work: (mastership: Mastership) => Promise<Result>): Promise<Result> {
+  async #inTurn<Result>(work: (mastership: Mastership) => Promise<Result>): Promise<Result> {
     const { queue, log, state } = this.#options;
-    return queue.run(() => work(new Mastership(log, state.clock)));
+    try {
+      return await queue.run(() => work(new Mastership(log, state.clock)));
+    } catch (error) {
+      // If only the lease was lost, no other master tidies up.
+      this.#tidiedTerm = undefined;
+      throw error;
+    }
   }
 
   #batchOf({ list, add = [], remove = [] }: ListChange): BatchWriter {
@@ -111,6 +123,18 @@ export class AdmissionChanges {
     for (const sha1 of remove) writer.admission(OP_ADMISSION_REMOVE, code, parseInfoHash(sha1));
     if (add.length > 0) this.#writeMode(writer, modeAfterAdding(list, admission.modeName));
     return writer;
+  }
+
+  #requireMemory({ added, removed }: ListDifference): void {
+    const { shortages } = this.#options;
+    const growth = Math.max(0, added.length - removed.length);
+    const bytes = (added.length + removed.length) * BYTES_PER_CHANGE + growth * BYTES_PER_ENTRY;
+    if (bytes < NEGLIGIBLE_BYTES || (bytes < shortages.spareBytes() && shortages.memory() !== 'full')) return;
+    const problem = `this change of the list needs ${formatBytes(bytes)} of memory, which an instance lacks`;
+    throw new AdmissionError(
+      'ADMISSION_LIST_FULL',
+      `${problem}; nothing was changed, so raise its limit, or change less`,
+    );
   }
 
   #writeMode(writer: BatchWriter, mode: AdmissionMode): void {
@@ -141,13 +165,13 @@ export class AdmissionChanges {
   }
 
   async #writeDraft(mastership: Mastership, parts: Generator<BatchWriter, BatchWriter>): Promise<bigint> {
-    const { state, tablesAreBehind } = this.#options;
+    const { state, shortages } = this.#options;
     const draft = randomInt(1, 2 ** 32);
     for (let isFirst = true; ; isFirst = false) {
       const { value: writer, done: isLast = false } = parts.next();
       if (isFirst && isLast) return await mastership.propose(writer);
       // The log holds in memory what the tables lack.
-      for (; tablesAreBehind(); mastership.require()) await pause(TABLES_POLL_MS);
+      for (; shortages.tablesAreBehind(); mastership.require()) await pause(TABLES_POLL_MS);
       const index = await this.#writePart(
         mastership,
         draft,
@@ -173,14 +197,8 @@ export class AdmissionChanges {
       const problem = `a cluster blocks at most ${MAX_BLOCKED_NETWORKS} networks; block larger ones instead`;
       throw new AdmissionError('ADMISSION_LIST_FULL', problem);
     }
-    try {
-      await mastership.propose(networksBatch(networks, true));
-      return await removeBlockedPeers(mastership, state, groups);
-    } catch (error) {
-      // If only the lease was lost, no other master finishes the work.
-      this.#tidiedTerm = undefined;
-      throw error;
-    }
+    await mastership.propose(networksBatch(networks, true));
+    return await removeBlockedPeers(mastership, state, groups);
   }
 }
 

@@ -36,9 +36,9 @@ function visitStore(store: PeerStore, swarm: number, length: number, visit: Visi
   for (let position = start; position < end; position++) visit(store, position * store.stride * 2, length);
 }
 
-/** Counts the peers that are served now, and would not be after a change. */
+/** Counts the peers that a change would remove, or whose content it would refuse. */
 export function* impactOf(state: TrackerState, change: AdmissionChange): Steps<Impact> {
-  const { table, admission } = state;
+  const { table } = state;
   const { swarms } = table;
   const lostPeers =
     'blockNetworks' in change ? peersIn(table, networkSetOf(change.blockNetworks)) : refusedPeers(state, change);
@@ -46,7 +46,7 @@ export function* impactOf(state: TrackerState, change: AdmissionChange): Steps<I
   let peers = 0;
   for (let swarm = 0; swarm < swarms.limit; swarm++) {
     if (endsStep(swarm)) yield;
-    if (!swarms.has(swarm) || table.isEmpty(swarm) || !admission.admits(swarms.records, swarm * RECORD_WORDS)) continue;
+    if (!swarms.has(swarm) || table.isEmpty(swarm)) continue;
     const lost = lostPeers(swarm);
     if (lost === 0) continue;
     const sha1 = formatInfoHash(swarms.bytes, swarm * RECORD_BYTES);
@@ -81,6 +81,7 @@ function refusedPeers({ table, admission }: TrackerState, change: AdmissionChang
     );
   };
   return (swarm) => {
+    if (!admission.admits(table.swarms.records, swarm * RECORD_WORDS)) return 0;
     const isRefused = mode !== 'open' && (isListed('deny', swarm) || (mode === 'allow' && !isListed('allow', swarm)));
     return isRefused ? table.seedersOf(swarm) + table.leechersOf(swarm) : 0;
   };

@@ -289,9 +289,11 @@ describe('ContentsReader', () => {
     assert.deepEqual(reader.admission({ list: 'deny', limit: 2 }), {
       mode: 'deny',
       sha1s: [sha1(1), sha1(2)],
+      names: {},
       next: sha1(2),
     });
     assert.deepEqual(reader.admission({ list: 'deny', limit: 2, after: sha1(2) }).sha1s, [sha1(3)]);
+    assert.deepEqual(reader.admission({ list: 'deny', limit: 2, sha1: sha1(2) }).sha1s, [sha1(2)]);
     assert.deepEqual(reader.admission({ list: 'allow', limit: 2 }).sha1s, []);
   });
 });

@@ -5,7 +5,7 @@ import type { TrackerState } from '../../state/tracker-state.ts';
 
 /**
  * Keeps an instance from serving every content while an allow-list is on its way into the log. An instance that follows the file waits
- * until it has seen the mode `allow`. In a cluster without any data, the others do too.
+ * until it has seen the mode `allow`. In a cluster without peers and lists, the others do too.
  */
 export class AllowListWait {
   readonly #state: TrackerState;
@@ -27,11 +27,17 @@ export class AllowListWait {
     this.update();
   }
 
+  /** This instance has stored its file. Somebody may have changed the mode again before it was seen here. */
+  end(): void {
+    this.#isOver = true;
+    this.update();
+  }
+
   /** Call this whenever entries were applied. */
   update(): void {
     const { admission, table } = this.#state;
     this.#isOver ||= admission.mode === ADMISSION_ALLOW;
-    const isNew = table.swarms.limit === 0 && admission.allow.size === 0;
+    const isNew = table.peers === 0 && admission.allow.size === 0;
     this.#state.awaitsAllowList = !this.#isOver && (this.#follower === 'self' || (this.#follower === 'other' && isNew));
     this.#report(this.#state.awaitsAllowList);
   }

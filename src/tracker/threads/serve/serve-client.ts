@@ -112,8 +112,11 @@ export class ServeClient {
   }
 
   /** @throws {ServeError} as `ask` */
-  importList(plan: ImportPlan, hashes: PackedHashes): Promise<ImportResult> {
-    return uploadList(plan, hashes, async (part) => bodyOf<{ result?: ImportResult }>(await this.#ask(part)).result);
+  async importList(plan: ImportPlan, hashes: PackedHashes): Promise<ImportResult> {
+    const send = async (part: AdminRequest) => bodyOf<{ result?: ImportResult }>(await this.#ask(part)).result;
+    const result = await uploadList(plan, hashes, send);
+    if (plan.setsMode) this.thread.tell('listIsStored');
+    return result;
   }
 
   async #ask(request: AdminRequest): Promise<Outcome> {

@@ -43,6 +43,8 @@ export interface ServeCalls {
   confirm(client: number, isWaiting: boolean): void;
   /** Tells which of these contents browsers may announce. @param infoHashes with one character for each byte */
   judge(infoHashes: readonly string[]): Verdict;
+  /** The file that this instance follows is in force. */
+  listIsStored(): void;
   admissionSummary(): AdmissionSummary;
   impactOf(change: AdmissionChange): Impact;
   busiestNetworks(): NetworkPeers[];

@@ -110,7 +110,11 @@ function startAnswering(loaded: Loaded) {
   const lag = new TablesLag(tables);
   const limitBytes = storing.memoryBytes;
   const memoryWatch = new MemoryWatch({ log, table: state.table, limitBytes, usedBytes: usedMemoryBytes });
-  const shortages = { tablesAreBehind: () => lag.isTooLarge, memory: () => memoryWatch.level };
+  const shortages = {
+    tablesAreBehind: () => lag.isTooLarge,
+    memory: () => memoryWatch.level,
+    spareBytes: () => limitBytes - usedMemoryBytes(),
+  };
   const service = new ClientService({ log, state, applied, counters, serving, shortages });
   const { groups, room } = service;
   const { intervalSeconds } = serving;
@@ -139,7 +143,19 @@ function startAnswering(loaded: Loaded) {
     service.answerHeld();
   });
   log.subscribe(applied.value, replica, { inGroups: 'as-slave' });
-  return { ...loaded, tables, service, duties, askForPrivacy, survey, lastSeen, calendar, memoryWatch, replica };
+  return {
+    ...loaded,
+    tables,
+    service,
+    duties,
+    askForPrivacy,
+    survey,
+    lastSeen,
+    calendar,
+    memoryWatch,
+    listWait,
+    replica,
+  };
 }
 
 /** Begins the turns, and answers the main thread until that ends this one. */
@@ -163,6 +179,7 @@ function serve(parts: Running): void {
       allowNames: (networks) => service.namers.allow(networks),
       ask: (request) => service.admin.ask(request),
       judge: (infoHashes) => verdictOf(parts.state, infoHashes),
+      listIsStored: () => parts.listWait.end(),
       admissionSummary: () => parts.state.admissionSummary,
       impactOf: (change) => inSlices(impactOf(parts.state, change)),
       busiestNetworks: () => inSlices(busiestNetworks(parts.state.table)),

@@ -46,7 +46,9 @@ const Sha1sSchema = z
   .max(MAX_ADMISSION_CHANGE, { error: `must name at most ${MAX_ADMISSION_CHANGE} sha1s; split the change` });
 
 const NetworksSchema = z
-  .array(z.string().trim().meta({ description: 'An address, or a network in CIDR notation' }), { error: 'must be a list of networks' })
+  .array(z.string().trim().meta({ description: 'An address, or a network in CIDR notation' }), {
+    error: 'must be a list of networks',
+  })
   .min(1, { error: 'must name at least one network' })
   .max(MAX_ADMISSION_CHANGE, { error: `must name at most ${MAX_ADMISSION_CHANGE} networks; split the change` });
 

@@ -1,7 +1,6 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import { formatNetwork, parseNetwork } from '../../net/cidr.ts';
-import { ApiError } from '../api-errors.ts';
 import { followedListOf } from '../../tracker/base/admission.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import {
@@ -16,6 +15,7 @@ import {
   NetworksChangeSchema,
   PreviewedChangeSchema,
 } from '../admission-schemas.ts';
+import { ApiError } from '../api-errors.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { importRoute } from './import-route.ts';
 
@@ -87,7 +87,8 @@ export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
         body: PreviewedChangeSchema,
         response: { 200: ImpactSchema, 400: ErrorSchema },
       },
-      handler: ({ body }) => tracker.impactOf('blockNetworks' in body ? { blockNetworks: body.blockNetworks.map(checkedNetwork) } : body),
+      handler: ({ body }) =>
+        tracker.impactOf('blockNetworks' in body ? { blockNetworks: body.blockNetworks.map(checkedNetwork) } : body),
     });
 
     app.route({
@@ -179,5 +180,9 @@ export function admissionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
 function checkedNetwork(text: string): string {
   const network = parseNetwork(text);
   if (network !== undefined) return formatNetwork(network);
-  throw new ApiError(400, 'BAD_REQUEST', `"${text}" must be an address, or a network such as 192.0.2.0/24 or 2001:db8::/32`);
+  throw new ApiError(
+    400,
+    'BAD_REQUEST',
+    `"${text}" must be an address, or a network such as 192.0.2.0/24 or 2001:db8::/32`,
+  );
 }

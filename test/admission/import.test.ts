@@ -91,7 +91,7 @@ test('no instance of a new cluster serves a content before the allow-list of one
   const [unlisted, ...listed] = randomSha1s(COUNT);
   await writeFile(file, listed.join('\n'));
   const state = join(folder.path, 'state');
-  await writeFile(state, `${listed[1]}:0:5\n`);
+  await writeFile(state, `${listed[1]}:29000000:5\n`);
   const network = testNetwork();
   const ports = freePorts(3);
   const started = ports.map(async (port, number) => {

@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
+import { startCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { NEXT_LEVEL, nextRelease } from './next-release.ts';
-import { programOf, releasesFrom } from './releases.ts';
+import { programOf, releaseOf, releasesFrom } from './releases.ts';
 
 // Release 0.1.0 has no backups.
 for (const release of releasesFrom('0.2.0')) {
@@ -29,6 +31,19 @@ for (const release of releasesFrom('0.2.0')) {
     assert.deepEqual([name, size, seeders], [content.name, content.size, 1]);
   });
 }
+
+test('`backup` keeps no file that an instance of 0.8.0 has sent without a majority', async () => {
+  await using folder = await temporaryFolder();
+  await using cluster = await startCluster({ program: await programOf(releaseOf('0.8.0')) });
+  const [survivor, other] = await cluster.slaves();
+  for (const instance of [other, await cluster.master()]) await instance.stop('SIGKILL');
+  const command = ['backup', join(folder.path, 'backup'), '--tracker', `127.0.0.1:${survivor.clientPort}`];
+  const refused = await runSwarmkeeper(command);
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /no majority has confirmed/);
+  assert.deepEqual(readdirSync(folder.path), []);
+  assert.equal((await runSwarmkeeper([...command, '--without-majority'])).code, 0);
+});
 
 test('a release restores the backups of an earlier one, and refuses those of a later one', async () => {
   await using release = await nextRelease();

@@ -71,7 +71,8 @@ for (const { name, instances, hasEtcd } of CLUSTERS) {
         const { members, self } = await api.cluster();
         return members.find(({ id }) => id === self)?.problems.includes('replaced');
       });
-      assert.equal((await api.request('GET', '/readyz')).status, 503);
+      const { status, body } = await api.request('GET', '/readyz');
+      assert.deepEqual([status, JSON.parse(body.toString()).error.code], [503, 'REPLACED']);
       assert.equal((await api.cluster()).master, null);
     }
     const [old] = restarted;

@@ -2,8 +2,8 @@ import { parseLaunch } from '../../api/parse-launch.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 
-/** Logs the command that joins the new cluster if this instance gives way to one. Returns a function that ends the watch. */
-export function noticeReplacement(tracker: Tracker, logger: Logger): () => void {
+/** Logs the command that joins the new cluster if this instance gives way to one. */
+export function noticeReplacement(tracker: Tracker, logger: Logger): void {
   let hasTold = false;
   const look = async () => {
     const { self, members, otherCluster } = tracker.status();
@@ -19,5 +19,5 @@ export function noticeReplacement(tracker: Tracker, logger: Logger): () => void 
     logger.warn(`to join the new cluster at ${otherCluster.address}: ${plainText(how)}`);
   };
   void look();
-  return tracker.onStatus(look);
+  tracker.onStatus(look);
 }

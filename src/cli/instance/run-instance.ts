@@ -20,6 +20,7 @@ import { OperatorFiles } from './operator-files.ts';
 import { ownTokens, storeTokens } from './own-tokens.ts';
 import { publishInstance } from './publish-instance.ts';
 import { Reload } from './reload.ts';
+import { noticeReplacement } from './replaced-notice.ts';
 import { resolveConfiguration } from './resolve-configuration.ts';
 import { reportInstance } from './service-report.ts';
 
@@ -87,6 +88,7 @@ export async function runInstance(
   serves = true;
   reload.begin({ logger, tracker, api, certificate }, files);
   show({ tracker, cluster, name, dataDir, operatorToken, certificate, options });
+  noticeReplacement(tracker, logger);
   const reportStop = await reportInstance(tracker, logger);
   const failure = await Promise.race([signalled, tracker.stopped]);
   logger.info(failure === undefined ? 'stopping on request' : `stopping: ${failure.message}`);

@@ -1,7 +1,6 @@
 import type { Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { serviceReporter } from '../processes/service-reporter.ts';
-import { noticeReplacement } from './replaced-notice.ts';
 
 /**
  * Tells the service manager that an instance is ready, and then each change of its state, which `systemctl status` shows. Returns a
@@ -17,9 +16,7 @@ export async function reportInstance(tracker: Tracker, logger: Logger): Promise<
     shown = state;
     report({ STATUS: state });
   });
-  const endNotice = noticeReplacement(tracker, logger);
   return () => {
-    endNotice();
     unsubscribe();
     report({ STOPPING: '1', STATUS: 'Stopping' });
   };

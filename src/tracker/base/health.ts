@@ -6,6 +6,7 @@ export interface Obstacle {
   readonly code:
     | 'NOT_SERVING'
     | 'ETCD_FULL'
+    | 'REPLACED'
     | 'NO_MASTER'
     | 'CATCHING_UP'
     | 'NOT_VOTING'
@@ -40,6 +41,9 @@ export function findObstacle(
   const memberOf = (id: string) => members.find((member) => member.id === id);
   if (memberOf(self)?.problems?.includes('not-serving')) {
     return { code: 'NOT_SERVING', message: 'the thread that answers clients does not respond' };
+  }
+  if (memberOf(self)?.problems?.includes('replaced')) {
+    return { code: 'REPLACED', message: 'a restore has replaced the cluster of this instance' };
   }
   // This comes before the master, because a full etcd also prevents elections.
   if (memberOf(self)?.problems?.includes('etcd-full')) {

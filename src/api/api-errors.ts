@@ -30,6 +30,7 @@ export function errorReply(code: string, message: string, meant?: string): Error
  */
 const UNAVAILABLE = new Set([
   'NOT_MASTER',
+  'NO_MAJORITY',
   'UNCERTAIN',
   'LOG_FAILED',
   'LOG_CLOSED',

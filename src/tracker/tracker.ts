@@ -18,7 +18,7 @@ import type { CounterName } from './base/counter-names.ts';
 import type { Obstacle } from './base/health.ts';
 import type { DownloadCounts, Outcome } from './base/messages/forward-messages.ts';
 import type { PackedHashes } from './base/packed-hashes.ts';
-import type { Backup } from './db-manager/backup/backups.ts';
+import type { Backup, BackupWish } from './db-manager/backup/backups.ts';
 import type { DumpFormat } from './db-manager/dumps/dump-formats.ts';
 import type { Gzipped } from './db-manager/dumps/gzip-parts.ts';
 import type { RowsPage, RowsQuery, TableName } from './db-manager/tables/table-rows.ts';
@@ -107,11 +107,10 @@ export interface Tracker {
   /** Returns the networks with the most peers, the largest first. */
   busiestNetworks(): Promise<NetworkPeers[]>;
   /**
-   * Makes a backup of the data. It includes every change acknowledged before the call if there is a master. Rejects with the codes
+   * Makes a backup of the data, with every change that was acknowledged before the call. Rejects with the codes NO_MAJORITY,
    * BACKUP_RUNNING, DISK_FULL and IN_USE.
-   * @param isClosed whether the restored cluster must shut out the default viewers
    */
-  backup(isClosed: boolean): Promise<Backup>;
+  backup(wish: BackupWish): Promise<Backup>;
   /**
    * Makes the master hand over to another voter. Can be called on any instance, and resolves after the handover. Rejects with
    * the code NOT_MASTER if there is no master, or HANDOVER_FAILED if no voter can take over.

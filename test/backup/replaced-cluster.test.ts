@@ -74,6 +74,7 @@ for (const { name, instances, hasEtcd } of CLUSTERS) {
       const { status, body } = await api.request('GET', '/readyz');
       assert.deepEqual([status, JSON.parse(body.toString()).error.code], [503, 'REPLACED']);
       assert.equal((await api.cluster()).master, null);
+      assert.equal((await api.request('GET', '/stats?mode=tpbs')).status, 503);
     }
     const [old] = restarted;
     const file = join(folder.path, 'next.backup');

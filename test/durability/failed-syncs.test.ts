@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -114,6 +116,41 @@ describe('a failed sync, a restart and a power cut', () => {
       assert.equal(dump(path).contents.length, 3 * ROWS);
     });
   }
+
+  test('keep the tables whole although another program had them open all the time', async (t) => {
+    const disk = failingDisk(t);
+    if (!disk) return;
+    const path = join(disk.folder, 'tracker.db');
+    const first = TrackerDatabase.open(path);
+    first.applyBatches([announces(1, ROWS)]);
+    const reader = spawn('sqlite3', ['-readonly', path]);
+    t.after(() => reader.kill());
+    const read = async (sql: string) => {
+      reader.stdin.write(`${sql}; SELECT count(*) FROM META;\n`);
+      await once(reader.stdout, 'data');
+    };
+    await read('BEGIN');
+    first.applyBatches([announces(2, 1, 1, ROWS)]);
+    disk.sync();
+    disk.failWrites();
+    assert.equal(first.checkpoint(), false, 'the reader allows only a part, which is not synced');
+    await read('COMMIT');
+    assert.throws(() => first.checkpoint(), DISK_ERROR);
+    disk.repair();
+    first.close();
+
+    const second = TrackerDatabase.open(path);
+    assert.ok(second.checkpoint());
+    second.applyBatches([announces(3, 1, 1, ROWS + 1)]);
+    assert.ok(second.checkpoint());
+    reader.kill();
+    await once(reader, 'exit');
+    disk.losePower(() => second.close());
+    const third = TrackerDatabase.open(path);
+    third.check();
+    third.close();
+    assert.equal(dump(path).contents.length, ROWS + 2);
+  });
 });
 
 test('a peer that keeps running after a failed sync loses no later change in a power cut', (t) => {

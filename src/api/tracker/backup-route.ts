@@ -2,12 +2,8 @@ import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import { freeingChunks } from '../../runtime/free-chunks.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
-import { ApiError } from '../api-errors.ts';
 import { ErrorSchema } from '../schemas.ts';
 import type { ClusterRules } from './access/cluster-rules.ts';
-
-const NO_MAJORITY =
-  'no majority has confirmed that this instance has all changes; ask another instance, or add withoutMajority=true';
 
 /** `GET /api/v1/backup`. */
 export function backupRoute(tracker: Tracker, rules: ClusterRules): FastifyPluginAsyncZod {
@@ -37,11 +33,8 @@ export function backupRoute(tracker: Tracker, rules: ClusterRules): FastifyPlugi
       // HEAD would make a backup too.
       exposeHeadRoute: false,
       handler: async (request, reply) => {
-        const { header, content } = await tracker.backup(rules.inForce.isClosed ?? true);
-        if (!header.complete && !request.query.withoutMajority) {
-          content.destroy();
-          throw new ApiError(503, 'NO_MAJORITY', NO_MAJORITY);
-        }
+        const { withoutMajority = false } = request.query;
+        const { header, content } = await tracker.backup({ closed: rules.inForce.isClosed ?? true, withoutMajority });
         freeingChunks(reply.raw);
         const day = header.createdAt.slice(0, 10);
         return reply

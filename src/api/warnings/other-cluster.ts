@@ -15,11 +15,13 @@ export function aboutSuccessor({ members, self, otherCluster: other }: KnownClus
   const keyFile = own.launch?.up?.keyFile ?? own.launch?.options.find(([flag]) => flag === '--key-file')?.[1];
   const giveKey = keyFile ? `copy that to ${keyFile}` : 'give it to this instance';
   const key = other.isUnmet ? `If the new cluster has another key, first ${giveKey}. ` : '';
-  const effect = own.problems.includes('replaced') ? ', so it serves nobody' : '';
+  const givesWay = own.problems.includes('replaced');
+  const effect = givesWay ? ', so it serves nobody' : '';
+  const restart = givesWay ? ' and restart this instance' : '';
   return {
     kind: 'replaced',
     cause: phrase`${named(own)} belongs to an old cluster, and a new one with this name runs at ${other.address}${effect}`,
-    advice: phrase`let this instance join it, unless it is only a trial. The old data is kept. ${key}${capitalized(howToChangeCluster(own, other))}`,
+    advice: phrase`let this instance join it, unless it is only a trial; in that case, stop the trial${restart}. The old data is kept. ${key}${capitalized(howToChangeCluster(own, other))}`,
   };
 }
 

@@ -54,7 +54,12 @@ export async function writeNewFile(
       if (existsSync(path)) throw existing(path);
       await renamePatiently(part, path);
     });
-    await syncFolderAsync(dirname(path));
+    await syncFolderAsync(dirname(path)).catch(async (error: NodeJS.ErrnoException) => {
+      // A drop folder cannot be opened.
+      if (error.code === 'EACCES') return;
+      await rm(path);
+      throw error;
+    });
   } catch (error) {
     const { syscall = '', path: place } = error as NodeJS.ErrnoException;
     // Other errors are about the content.

@@ -59,7 +59,9 @@ export function restoreCommand() {
         printLine(`The earlier data in ${usual} stays as it is. Stop the old cluster before you start the new one.`);
       }
       if (isMarked && dirname(folder) === dataFolderOf({ cluster })) {
-        printLine('The next plain `up --lan` starts the restored data. If this was only a trial, delete its folder.');
+        printLine(
+          'The next plain `up --lan` starts the restored data, unless the old cluster keeps running for an hour. If this was only a trial, delete its folder.',
+        );
       }
       if (cluster !== header.cluster) printLine(`The new cluster is called ${cluster}.`);
       const owner = otherOwner(folder);

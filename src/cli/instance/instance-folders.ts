@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isAdvisedName } from '../../api/warnings/launch-commands.ts';
 import { CommandError } from '../command-error.ts';
@@ -67,6 +67,15 @@ export function numberedFolders(data: string): string[] {
 /** Returns whether `up` would find the data of an instance in this folder. */
 export function hasInstances(data: string): boolean {
   return [data, ...numberedFolders(data)].some(isUsed);
+}
+
+/** Returns when an instance in this folder, or in a numbered one, last wrote a change, as Unix time in milliseconds; 0 if none did. */
+export function lastWritten(data: string): number {
+  const names = [...INSTANCE_FILES, 'tracker.db'].flatMap((name) => [name, `${name}-wal`]);
+  const paths = [data, ...numberedFolders(data)]
+    .filter(isUsed)
+    .flatMap((folder) => names.map((name) => join(folder, name)));
+  return Math.max(0, ...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
 }
 
 function isUsed(folder: string): boolean {

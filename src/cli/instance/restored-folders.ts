@@ -8,11 +8,13 @@ import { plainText } from '../../api/warnings/phrase.ts';
 import { PROFILES_FILE } from '../../cluster/engine/profile-file.ts';
 import { PRIVATE_FILE } from '../../runtime/files/private-files.ts';
 import { syncFolder } from '../../runtime/files/sync-to-disk.ts';
-import { hasInstances } from './instance-folders.ts';
+import { hasInstances, lastWritten } from './instance-folders.ts';
 import { withChildren } from './launch/past-launches.ts';
 
-/** An empty file. Without it, a forgotten trial could replace the cluster months later. */
+/** An empty file. Its time is that of the restore. */
 const NEXT_MARK = 'starts-next';
+/** If the old data is still written this long after a restore, that was a trial. It must not replace the cluster at the next reboot. */
+export const TRIAL_MS = 3_600_000;
 
 /** Makes the next `up --lan` start this folder. Returns false if `up` does not look there. */
 export function markToStart(folder: string): boolean {
@@ -22,11 +24,16 @@ export function markToStart(folder: string): boolean {
   return true;
 }
 
-/** Returns the folder in `home` that was marked last; undefined if there is none. */
+/** Returns the folder in `home` that was marked last, unless it was a trial; undefined if there is none. */
 export function restoreToStart(home: string): string | undefined {
   const markedAt = (folder: string) => statSync(join(folder, NEXT_MARK)).mtimeMs;
+  const usedAt = Math.max(
+    ...withChildren(home)
+      .filter((folder) => !isUnusedRestore(folder))
+      .map(lastWritten),
+  );
   return markedIn(home)
-    .filter(isUnusedRestore)
+    .filter((folder) => isUnusedRestore(folder) && usedAt < markedAt(folder) + TRIAL_MS)
     .sort((a, b) => markedAt(b) - markedAt(a))
     .at(0);
 }

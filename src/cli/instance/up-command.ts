@@ -28,6 +28,7 @@ import { freeMemberPort, type Invitation, lanHost, otherHosts, ownKeyFile } from
 import { optionsToAdd } from './launch/last-up.ts';
 import { ownLaunch } from './launch/own-launch.ts';
 import { checkAddresses, checkBrokers } from './member-network.ts';
+import { restoreToStart } from './restored-folders.ts';
 import { type ClusterPlan, type PeerPlan, runCluster } from './run-cluster.ts';
 
 const HIGHEST_PORT = 65_535;
@@ -114,7 +115,9 @@ async function withLastOptions(invocation: Invocation): Promise<Invocation> {
   const replaced = command.options.filter((option) => isGiven(option.attributeName())).map(({ long }) => long);
   if (hasKey(options)) replaced.push('--key-file');
   const added = needed.filter(([flag]) => !replaced.includes(flag)).flat();
-  if (!options.json && added.length > 0) printLine(`Using the options of the last start: ${formatCommand(added)}`);
+  const isRestored = !isGiven('data') && restoreToStart(folder) !== undefined;
+  const source = isRestored ? 'Starting the restored backup' : 'Using the options of the last start';
+  if (!options.json && added.length > 0) printLine(`${source}: ${formatCommand(added)}`);
   const again = withHomePaths(withConfigOption(declare())).copyInheritedSettings(command as Command);
   const typed = [...invocation.typed, ...added];
   const all = await allArguments(again, typed, START_ENVIRONMENT);

@@ -171,7 +171,8 @@ export class MemberWatch {
     const living = this.view().filter(({ state }) => state === 'alive');
     const keepalives = [this.#options.describe(), ...living.map(({ keepalive }) => keepalive)];
     const hasMaster = keepalives.some((each) => each?.role === 'master');
-    this.#replacement.look(other, hasMaster, this.#options.now());
+    const hasCompany = living.some(({ keepalive }) => keepalive !== null);
+    this.#replacement.look(other, { hasMaster, hasCompany }, this.#options.now());
   }
 
   /** Brings the profiles of the members up to date, and looks for an instance that is in the wrong cluster. Call it before each status. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OtherCluster } from '../replicated-log.ts';
 import { newClusterId } from './cluster-uuid.ts';
-import { Replacement, STARTING_MS } from './replacement.ts';
+import { Replacement, STARTING_MS, type Surroundings } from './replacement.ts';
 
 const STARTED_AT = 1_000_000;
 const restoredAt = (unixMs: number): OtherCluster => ({
@@ -18,8 +18,11 @@ const AFTER = restoredAt(STARTED_AT + 1);
 /** Returns a function that tells whether the instance gives way after another look. */
 function starting() {
   const replacement = new Replacement(STARTED_AT);
-  return (now: number, { other, hasMaster = false }: { other?: OtherCluster; hasMaster?: boolean }) => {
-    replacement.look(other, hasMaster, now);
+  return (
+    now: number,
+    { other, hasMaster = false, hasCompany = false }: { other?: OtherCluster } & Partial<Surroundings>,
+  ) => {
+    replacement.look(other, { hasMaster, hasCompany }, now);
     return replacement.successor !== undefined;
   };
 }
@@ -48,7 +51,14 @@ test('a cluster that runs never gives way, even when it loses its master', () =>
 
 test('an instance returns to a cluster that runs without it', () => {
   const givesWay = starting();
-  assert.equal(givesWay(0, { other: BEFORE }), true);
+  assert.equal(givesWay(0, { other: BEFORE, hasCompany: true }), true);
   assert.equal(givesWay(100, { other: BEFORE, hasMaster: true }), true);
   assert.equal(givesWay(100 + STARTING_MS, { other: BEFORE, hasMaster: true }), false);
+});
+
+test('an instance that restarts beside a master keeps voting, unless that master gives way too', () => {
+  const givesWay = starting();
+  assert.equal(givesWay(0, { other: BEFORE }), true);
+  assert.equal(givesWay(100, { other: BEFORE, hasMaster: true, hasCompany: true }), false);
+  assert.equal(givesWay(200, { other: BEFORE, hasCompany: true }), true);
 });

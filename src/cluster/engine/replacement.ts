@@ -4,6 +4,13 @@ import { foundedAtMs } from './cluster-uuid.ts';
 /** An instance has started once its cluster has had a master for this long. Clusters in reach meet much sooner. */
 export const STARTING_MS = 5_000;
 
+export interface Surroundings {
+  /** Whether a living member says that it is the master. One that gives way never says so. */
+  readonly hasMaster: boolean;
+  /** Whether another member is alive. */
+  readonly hasCompany: boolean;
+}
+
 /**
  * Decides whether an instance has started with the data of a cluster that a restore has replaced. Such an instance neither answers
  * clients nor helps to elect a master, because the successor would lack every change that it accepts.
@@ -18,6 +25,8 @@ export class Replacement {
   hasStarted = false;
   readonly #startedAtUnixMs: number;
   #hadMaster = false;
+  /** Whether the first other members that it met had a master, and still have one. Undefined until it meets any. */
+  #rejoins: boolean | undefined;
   /** Since when there has been a master without a break. */
   #runsSince: number | undefined;
 
@@ -25,13 +34,13 @@ export class Replacement {
     this.#startedAtUnixMs = startedAtUnixMs;
   }
 
-  /**
-   * @param hasMaster whether a living member says that it is the master. One that gives way never says so
-   * @param now milliseconds of a monotonic clock
-   */
-  look(other: OtherCluster | undefined, hasMaster: boolean, now: number): void {
+  /** @param now milliseconds of a monotonic clock */
+  look(other: OtherCluster | undefined, { hasMaster, hasCompany }: Surroundings, now: number): void {
     if (this.hasStarted) return;
-    if (other?.relation === 'successor' && this.#givesWayTo(other)) this.successor = other;
+    if (hasCompany) this.#rejoins ??= hasMaster;
+    this.#rejoins &&= hasMaster;
+    if (this.#rejoins) this.successor = undefined;
+    else if (other?.relation === 'successor' && this.#givesWayTo(other)) this.successor = other;
     this.#hadMaster ||= hasMaster;
     this.#runsSince = hasMaster ? (this.#runsSince ?? now) : undefined;
     if (this.#runsSince === undefined || now - this.#runsSince < STARTING_MS) return;

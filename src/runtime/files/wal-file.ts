@@ -31,6 +31,26 @@ export function rewriteWal(db: DatabaseSync, path: string): void {
   }
 }
 
+/**
+ * Makes the next checkpoint copy the whole WAL again. Call this after a failed one, once the connections are closed.
+ *
+ * A checkpoint that a reader interrupts counts its pages as copied, without a sync. That count is in the `-shm` file, and lasts while any
+ * program has the database open (sqlite.org/walformat.html, section 2.1).
+ */
+export function forgetCheckpoints(path: string): void {
+  try {
+    const fd = openSync(`${realpathSync(path)}-shm`, 'r+');
+    try {
+      writeSync(fd, new Uint8Array(4), 0, 4, BACKFILL_OFFSET);
+    } finally {
+      closeSync(fd);
+    }
+  } catch {
+    // Without the file there is no count. The caller reports the failure of the disk.
+  }
+}
+
+const BACKFILL_OFFSET = 96;
 const REWRITE_BYTES = 256 << 10;
 
 /** SQLite has no locks on the WAL, so closing this descriptor drops none. */

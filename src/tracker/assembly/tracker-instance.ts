@@ -32,7 +32,7 @@ import {
 } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { findDelay, findObstacle, NO_ALLOW_LIST, NOT_PRIVATE, type Obstacle } from '../base/health.ts';
-import type { Backup, Backups } from '../db-manager/backup/backups.ts';
+import type { Backup, Backups, BackupWish } from '../db-manager/backup/backups.ts';
 import { DumpCache, DumpThreads } from '../db-manager/dumps/dumps.ts';
 import { ContentsQueries } from '../db-manager/listing/contents-queries.ts';
 import { ListingClient } from '../db-manager/listing/listing-client.ts';
@@ -123,7 +123,13 @@ export class TrackerInstance implements Tracker {
     this.#webSockets = new WebSocketFrontEnd({
       ...configuration.webSockets,
       log: client,
-      judge: serve,
+      judge: {
+        readBarrier: () => serve.readBarrier(),
+        judge: async (infoHashes) => {
+          this.#refuseIfReplaced();
+          return await serve.judge(infoHashes);
+        },
+      },
       counters,
       logger,
     });
@@ -269,8 +275,15 @@ export class TrackerInstance implements Tracker {
     return { ...this.#withDate(content), peers };
   }
 
-  dump(...wish: Parameters<Tracker['dump']>) {
-    return this.#dumps.get(...wish);
+  async dump(...wish: Parameters<Tracker['dump']>) {
+    this.#refuseIfReplaced();
+    return await this.#dumps.get(...wish);
+  }
+
+  /** For the replies to clients that need no master. */
+  #refuseIfReplaced(): void {
+    const obstacle = this.obstacle();
+    if (obstacle?.code === 'REPLACED') throw new CodedError('NOT_MASTER', obstacle.message);
   }
 
   raiseDownloadCounts(counts: Parameters<Tracker['raiseDownloadCounts']>[0]): Promise<void> {
@@ -306,7 +319,7 @@ export class TrackerInstance implements Tracker {
     return this.#parts.serve.thread.call('busiestNetworks');
   }
 
-  async backup(isClosed: boolean): Promise<Backup> {
+  async backup(wish: BackupWish): Promise<Backup> {
     const { client, database, serve, configuration } = this.#parts;
     // Loaded here, because a starting instance has more urgent work.
     const { Backups } = await import('../db-manager/backup/backups.ts');
@@ -318,7 +331,7 @@ export class TrackerInstance implements Tracker {
       readBarrier: () => serve.readBarrier(),
       commitIndex: () => client.status.commitIndex,
     });
-    return this.#backups.make(isClosed);
+    return this.#backups.make(wish);
   }
 
   stepDown(): Promise<void> {

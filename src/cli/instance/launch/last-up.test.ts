@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../../../test/harness/start-swarmkeeper.ts';
@@ -11,7 +11,7 @@ import { encodeProfiles } from '../../../cluster/engine/profile-codec.ts';
 import { PROFILES_FILE } from '../../../cluster/engine/profile-file.ts';
 import { nextSteps } from '../../admin/restore-advice.ts';
 import { holdsPeer } from '../instance-folders.ts';
-import { markToStart, removeMarks } from '../restored-folders.ts';
+import { markToStart, removeMarks, TRIAL_MS } from '../restored-folders.ts';
 import { launchToRepeat, optionsToAdd, type PlainUp } from './last-up.ts';
 import { pastLaunches } from './past-launches.ts';
 
@@ -108,7 +108,8 @@ test('a plain up --lan starts the backup that was restored last, until any folde
   const { home, ran, founded } = await machine(t);
   const keyFile = join(home, 'cluster.key');
   const added = (hasData = false) => optionsToAdd({ folder: home, hasData, hasCluster: false, hasKey: false });
-  const restored = (seconds: number) => {
+  const restored = (order: number) => {
+    const seconds = Date.now() / 1_000 + order;
     const folder = join(home, folderName('restored', randomUUID()));
     ran(folder);
     assert.ok(markToStart(folder));
@@ -127,6 +128,11 @@ test('a plain up --lan starts the backup that was restored last, until any folde
     ['--data', newest],
   ]);
   assert.deepEqual(added(true), []);
+  const later = new Date(Date.now() + 2 * TRIAL_MS);
+  writeFileSync(join(home, 'log.db-wal'), '');
+  utimesSync(join(home, 'log.db-wal'), later, later);
+  assert.deepEqual(added(), [], 'the old cluster kept running, so these were trials');
+  rmSync(join(home, 'log.db-wal'));
   removeMarks(launchOfUp({ folder: home }));
   assert.deepEqual(added(), []);
 });

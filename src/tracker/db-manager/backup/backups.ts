@@ -20,6 +20,13 @@ export class BackupRunningError extends CodedError<'BACKUP_RUNNING'> {
   }
 }
 
+export interface BackupWish {
+  /** Whether the restored cluster must shut out the default viewers. */
+  readonly closed: boolean;
+  /** Whether the data of this instance will do, even if no majority confirms that it is complete. */
+  readonly withoutMajority: boolean;
+}
+
 export interface BackupsOptions {
   readonly cluster: string;
   readonly clusterId: () => string | undefined;
@@ -46,11 +53,11 @@ export class Backups {
   }
 
   /**
-   * @param closed see `BackupHeader`
+   * @throws {CodedError} NO_MAJORITY
    * @throws {BackupRunningError}
    * @throws {StorageError} DISK_FULL if there is no room for the copy; the instance continues
    */
-  async make(closed: boolean): Promise<Backup> {
+  async make({ closed, withoutMajority }: BackupWish): Promise<Backup> {
     if (this.#isRunning) throw new BackupRunningError();
     this.#isRunning = true;
     const { dataDir, cluster } = this.#options;
@@ -60,6 +67,7 @@ export class Backups {
         () => true,
         () => false,
       );
+      if (!complete && !withoutMajority) throw new CodedError('NO_MAJORITY', NO_MAJORITY);
       const appliedIndex = Number(await this.#copy(path));
       const file = await open(path);
       const source = file.createReadStream(LARGE_READS);
@@ -99,6 +107,8 @@ export class Backups {
   }
 }
 
+const NO_MAJORITY =
+  'no majority has confirmed that this instance has all changes; ask another instance, or add withoutMajority=true';
 const ATTEMPTS = 10;
 const RETRY_MS = 1_000;
 

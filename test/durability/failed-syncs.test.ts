@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { describe, test } from 'node:test';
 import { LogStore } from '../../src/cluster/storage/log-store.ts';
 import { PeerDatabase } from '../../src/peer/store/database.ts';
@@ -116,6 +117,20 @@ describe('a failed sync, a restart and a power cut', () => {
       assert.equal(dump(path).contents.length, 3 * ROWS);
     });
   }
+
+  test('make no checkpoint from a WAL that a lock has kept from being written again', (t) => {
+    const path = join(temporaryFolder(), 'tracker.db');
+    const first = TrackerDatabase.open(path);
+    first.applyBatches([announces(1, ROWS)]);
+    const other = new DatabaseSync(path);
+    other.exec('BEGIN IMMEDIATE');
+    first.close();
+    const second = TrackerDatabase.open(path);
+    t.after(() => [other, second].map((db) => db.close()));
+    assert.equal(second.checkpoint(), false);
+    other.exec('COMMIT');
+    assert.equal(second.checkpoint(), true);
+  });
 
   test('keep the tables whole although another program had them open all the time', async (t) => {
     const disk = failingDisk(t);

@@ -262,14 +262,23 @@ function refuseOtherFiles(path: string, format: SqliteFormat): void {
   );
 }
 
+/** Connections that have not synced the earlier run yet, because another program held the lock. */
+const unsynced = new WeakSet<DatabaseSync>();
+
+/** Returns false while the disk may lack a part of the WAL that `openSqliteFile` has found. @throws the error of SQLite or the system */
+export function isEarlierRunSynced(db: DatabaseSync, path: string): boolean {
+  if (unsynced.delete(db)) syncEarlierRun(db, path);
+  return !unsynced.has(db);
+}
+
 /** The earlier run may have ended with a failed sync. */
 function syncEarlierRun(db: DatabaseSync, path: string): void {
   if (pragmaNumber(db, 'synchronous') === 0) return;
   try {
     rewriteWal(db, path);
   } catch (error) {
-    // Another program is writing, and so the WAL is that program's work.
     if (diagnose(error).code !== 'IN_USE') throw error;
+    unsynced.add(db);
   }
 }
 

@@ -4,6 +4,7 @@ import {
   closeKeepingWal,
   closeQuietly,
   corruption,
+  isEarlierRunSynced,
   openSqliteFile,
   StorageError,
   storageError,
@@ -220,6 +221,7 @@ export class TrackerDatabase {
     // A second sync would succeed without writing the pages that the first one lost.
     if (this.#checkpointFailure) throw this.#checkpointFailure;
     try {
+      if (!isEarlierRunSynced(this.#db, this.path)) return false;
       if (mode === 'FULL') this.#db.exec(`PRAGMA busy_timeout = ${READER_WAIT_MS}`);
       const row = this.#db.prepare(`PRAGMA wal_checkpoint(${mode})`).get() as Record<
         'busy' | 'log' | 'checkpointed',

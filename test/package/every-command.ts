@@ -185,6 +185,8 @@ async function administerTracker(user: User, api: TrackerApi): Promise<void> {
   assert.match(await user.ask('contents', '--limit', '1'), /^NAME .*\n\S/);
   await user.ask('admission', 'mode', 'deny');
   assert.equal((await api.admission('deny')).mode, 'deny');
+  await user.ask('admission', 'block', '192.0.2.0/24', 'ab'.repeat(20));
+  assert.match(await user.ask('admission', 'show'), /192\.0\.2\.0\/24 is blocked.*\n(ab){20}/s);
   await user.ask('site', '--upload-factor', '2');
   await user.ask('users', 'add', 'ann');
   await user.ask('members');

@@ -57,7 +57,7 @@ export class ContentsReader {
     );
     this.#listed = db.prepare(
       `SELECT sha1, name FROM ADMISSION LEFT JOIN SWARM USING (sha1)
-       WHERE list = ?1 AND sha1 BETWEEN ?2 AND ?3 AND sha1 <> ?4 ORDER BY sha1 LIMIT ?5`,
+       WHERE list = ? AND sha1 BETWEEN ? AND ? AND sha1 <> ? ORDER BY sha1 LIMIT ?`,
     );
   }
 

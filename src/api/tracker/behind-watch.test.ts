@@ -4,17 +4,17 @@ import { otherMember } from '../../../test/harness/memory-tracker.ts';
 import { BEHIND_MS, BehindWatch } from './behind-watch.ts';
 
 /** Plays ten updates per second, and returns the seconds in which the slave was behind at least once. */
-function secondsBehind(at: (seconds: number) => { master: number; slave: number; known?: number; alive?: boolean }) {
+function secondsBehind(at) {
   const watch = new BehindWatch();
   const found = new Set<number>();
   for (let ms = 0; ms < 4 * BEHIND_MS; ms += 100) {
-    const { master, slave, known = master, alive = true } = at(ms / 1_000);
+    const { master, slave, known = master, alive = true, lastKeepaliveMs = 0 } = at(ms / 1_000);
     const status = {
       master: 'a',
       commitIndex: BigInt(Math.floor(known)),
       members: [
         otherMember({ id: 'a', appliedIndex: BigInt(Math.floor(master)) }),
-        otherMember({ id: 'b', appliedIndex: BigInt(Math.floor(slave)), alive }),
+        otherMember({ id: 'b', appliedIndex: BigInt(Math.floor(slave)), alive, lastKeepaliveMs }),
       ],
     };
     watch.update(status, ms);
@@ -46,7 +46,12 @@ test('in a busy cluster, only the age of the missing entries counts', () => {
 
 test('a member that returns has time to catch up', () => {
   assert.deepEqual(
-    secondsBehind((s) => ({ master: 8, slave: s < 16 ? 0 : 8, alive: s >= 10 })),
+    secondsBehind((s) => ({ master: 8, slave: s < 16 ? 0 : 8, alive: s >= 10, lastKeepaliveMs: s < 10 ? 60_000 : 0 })),
     [15],
   );
+});
+
+test('a member whose connection breaks every few seconds is behind all the same', () => {
+  const seconds = secondsBehind((s) => ({ master: 8, slave: 7, alive: s % 3 !== 0 }));
+  assert.equal(seconds.length, 15);
 });

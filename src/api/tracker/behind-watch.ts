@@ -2,6 +2,8 @@ import type { ClusterStatus, MemberId } from '../../cluster/replicated-log.ts';
 
 /** A healthy member gets a committed entry within a fraction of this time. */
 export const BEHIND_MS = 5_000;
+/** A member that was silent for this long gets new time to catch up. A broken connection gives it none, or a bad link could hide it forever. */
+const ABSENT_MS = 1_000;
 
 /**
  * Finds the members that have lacked a committed entry for seconds. The number of missing entries does not show that: a quiet cluster
@@ -10,7 +12,7 @@ export const BEHIND_MS = 5_000;
 export class BehindWatch {
   /** How far the log was committed at each update, oldest first. Only the first may be older than BEHIND_MS. */
   readonly #commits: { readonly at: number; readonly index: bigint }[] = [];
-  #aliveSince = new Map<MemberId, number>();
+  #heardSince = new Map<MemberId, number>();
 
   /** @param now monotonic time in milliseconds, like all times in this class */
   update({ members, commitIndex }: ClusterStatus, now: number): void {
@@ -20,7 +22,8 @@ export class BehindWatch {
     for (const { appliedIndex } of living) if (appliedIndex > index) index = appliedIndex;
     this.#commits.push({ at: now, index });
     while (this.#commits.length > 1 && this.#commits[1].at <= now - BEHIND_MS) this.#commits.shift();
-    this.#aliveSince = new Map(living.map(({ id }) => [id, this.#aliveSince.get(id) ?? now]));
+    const heard = members.filter(({ lastKeepaliveMs }) => lastKeepaliveMs < ABSENT_MS);
+    this.#heardSince = new Map(heard.map(({ id }) => [id, this.#heardSince.get(id) ?? now]));
   }
 
   /** Returns the living members that are behind. */
@@ -29,7 +32,7 @@ export class BehindWatch {
     if (oldest === undefined || oldest.at > now - BEHIND_MS) return [];
     return members
       .filter(({ id, alive, appliedIndex }) => alive && id !== master && appliedIndex < oldest.index)
-      .filter(({ id }) => (this.#aliveSince.get(id) ?? now) <= now - BEHIND_MS)
+      .filter(({ id }) => (this.#heardSince.get(id) ?? now) <= now - BEHIND_MS)
       .map(({ id }) => id);
   }
 }

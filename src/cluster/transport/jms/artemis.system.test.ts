@@ -158,6 +158,26 @@ describe('members that talk through Artemis', { skip: missingArtemis() }, () => 
     assert.deepEqual([a.events, b.events], [['connected peer/1'], ['connected peer/1']]);
   });
 
+  it('drops a datagram that the greeting has overtaken, and calls it replayed only when it comes again', async (t) => {
+    const topic = 'swarmkeeper.overtaken.members';
+    const slow = new BrokerConnection(parseBroker(broker.url), broker);
+    await slow.opened();
+    t.after(() => slow.close());
+    const held = [];
+    await slow.subscribe(topic, (body) => held.push(Buffer.from(body)));
+    const a = join(t, 'overtaken');
+    await until(() => held.length > 0, 'the first datagram');
+    const b = join(t, 'overtaken');
+    await connected(a, b);
+    const { counters } = b.transport;
+    const publisher = slow.publisher(topic, () => {});
+    publisher.publish(held[0]);
+    publisher.publish(held[0]);
+    publisher.publish(Buffer.from('the end'));
+    await until(() => counters.datagramsMalformed > 0, 'the end');
+    assert.equal(counters.datagramsReplayed, 1);
+  });
+
   it('ignores what others publish on its topics, even if it cannot be decoded', async (t) => {
     const [a, b] = [join(t, 'noise'), join(t, 'noise')];
     await connected(a, b);

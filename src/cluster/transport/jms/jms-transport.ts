@@ -286,6 +286,8 @@ class JmsTransport implements MemberTransport {
       return;
     }
     peer.datagrams = counter;
+    // After a stall, a greeting may overtake the announcements that waited at the broker. Those are outdated, but are no attack.
+    if (counter <= peer.datagramsBeforeLink) return;
     peer.heardAt = now;
     peer.card = card;
     if (isForeign(card, this.#card)) this.#dismiss(peer);
@@ -373,7 +375,7 @@ class JmsTransport implements MemberTransport {
     if (!greeting.heard) this.#greet(link, true, now);
     if (link.up) return;
     link.up = true;
-    peer.datagrams = Math.max(peer.datagrams, greeting.datagrams);
+    peer.datagramsBeforeLink = Math.max(peer.datagramsBeforeLink, greeting.datagrams);
     this.#peers.linked.push(peer);
     this.#listener?.connected(peer);
   }

@@ -13,8 +13,10 @@ export class KnownPeer implements Peer {
   /** The link to its latest session, up or not; null if this instance has no session, or the peer has not been heard in it. */
   link: MemberLink | null = null;
   heardAt: number;
-  /** The greatest counter of a datagram that was accepted or that the peer had used before it was linked. */
+  /** The greatest counter of a datagram that arrived while the peer was linked. */
   datagrams = 0;
+  /** The greatest counter that the peer had used before it was linked. */
+  datagramsBeforeLink = 0;
   /** It said goodbye. It will never speak again, so whatever arrives in its name is late. */
   stopped = false;
 

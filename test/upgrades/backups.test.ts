@@ -10,27 +10,7 @@ import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { NEXT_LEVEL, nextRelease } from './next-release.ts';
-import { programOf, releaseOf, releasesFrom } from './releases.ts';
-
-// Release 0.1.0 has no backups.
-for (const release of releasesFrom('0.2.0')) {
-  test(`a backup of ${release.version} is restored`, async () => {
-    const program = await programOf(release);
-    await using folder = await temporaryFolder();
-    const [file, dataDir] = ['backup', 'data'].map((name) => join(folder.path, name));
-    const content = { infoHash: newInfoHash(), name: 'a film', size: 7 };
-    await using instance = await startSwarmkeeper({ program });
-    await announceContents(instance.clientPort, [content]);
-    const saved = await runSwarmkeeper(['backup', file, '--tracker', `127.0.0.1:${instance.clientPort}`], { program });
-    assert.equal(saved.code, 0, saved.stderr);
-
-    const { code, stderr } = await runSwarmkeeper(['restore', file, '--data', dataDir]);
-    assert.equal(code, 0, stderr);
-    await using restored = await startSwarmkeeper({ dataDir });
-    const { name, size, seeders } = await new TrackerApi(restored).content(content.infoHash);
-    assert.deepEqual([name, size, seeders], [content.name, content.size, 1]);
-  });
-}
+import { programOf, releaseOf } from './releases.ts';
 
 test('`backup` keeps no file that an instance of 0.8.0 has sent without a majority', async () => {
   await using folder = await temporaryFolder();

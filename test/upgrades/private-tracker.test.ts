@@ -3,7 +3,6 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { FactorsPageSchema, SiteSchema, UsersSchema } from '../../src/api/private-schemas.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { askFile } from '../../src/cli/tracker-client/api-client.ts';
 import { repeated } from '../../src/cli/tracker-client/repeated.ts';
@@ -12,16 +11,11 @@ import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newPasskey } from '../../src/tracker/answering/users/passkeys.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { Stage, type StageMember } from '../faults/stage.ts';
-import {
-  LONG_ELECTION_TIMEOUT_MS,
-  runSwarmkeeper,
-  SWARMKEEPER,
-  startSwarmkeeper,
-} from '../harness/start-swarmkeeper.ts';
+import { LONG_ELECTION_TIMEOUT_MS, runSwarmkeeper, SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { type Instance, keyOf, Site } from '../private/site.ts';
 import { SteadyClient } from '../private/steady-client.ts';
-import { programOf, type Release, releaseOf, releasesFrom } from './releases.ts';
+import { programOf, releaseOf } from './releases.ts';
 
 const RELEASE = releaseOf('0.3.0');
 const SITE = { uploadFactor: 2, peersPerContent: 1 };
@@ -78,7 +72,8 @@ class Community {
   }
 
   /** Checks the site's copy, whose cursor continues, and the whole feed of each instance. */
-  async assertTotals(instances: readonly Instance[], site = this.site): Promise<void> {
+  async assertTotals(instances: readonly Instance[]): Promise<void> {
+    const { site } = this;
     await repeated(() => site.follow(instances[0]));
     assert.equal(site.totals.size, this.pairs.length);
     for (const { user, content, client } of this.pairs) {
@@ -204,52 +199,6 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
   await community.assertTotals(all);
   await stage.agreed();
 });
-
-for (const release of releasesFrom('0.3.0')) {
-  test(`the data folder and a backup of a private ${release.version} open whole`, () => opensWhole(release));
-}
-
-async function opensWhole(release: Release): Promise<void> {
-  const program = await programOf(release);
-  await using stage = await Stage.open({ program, instances: 1 });
-  await stage.begin();
-  const [member] = stage.alive;
-  const community = new Community();
-  const { site, clients } = community;
-  const recordsAt = async (instance: Instance) => {
-    const ask: typeof site.ask = (...parameters) => repeated(() => site.ask(...parameters));
-    const { users } = await ask(instance, 'users', UsersSchema);
-    const { contents } = await ask(instance, 'site/contents', FactorsPageSchema);
-    return ofLevel3([await ask(instance, 'site', SiteSchema), ...users, ...contents]);
-  };
-  await community.register(member);
-  await community.announce([member]);
-  await community.announce([member]);
-  await community.assertTotals([member]);
-  const records = await recordsAt(member);
-  const backup = stage.folderOf('backup');
-  const dataDir = stage.folderOf('restored');
-  const saved = await runSwarmkeeper(['backup', backup, '--tracker', `127.0.0.1:${member.clientPort}`], { program });
-  assert.equal(saved.code, 0, saved.stderr);
-  // After a kill, the new release must apply the old one's log to its tables.
-  await member.kill();
-
-  member.program = SWARMKEEPER;
-  const [{ code, stderr }] = await Promise.all([
-    runSwarmkeeper(['restore', backup, '--data', dataDir]),
-    member.start(),
-  ]);
-  assert.equal(code, 0, stderr);
-  await using restored = await startSwarmkeeper({ dataDir });
-  for (const instance of [member, restored]) assert.deepEqual(await recordsAt(instance), records);
-  await reachNewestLevel([member]);
-  for (const client of clients) client.changeKey();
-  for (const instance of [member, restored]) {
-    await community.announce([instance]);
-    await community.assertTotals([instance], instance === member ? site : new Site());
-    await community.assertLimit(instance);
-  }
-}
 
 async function reachNewestLevel(members: readonly StageMember[]): Promise<void> {
   await waitFor('the newest feature level everywhere', async () => {

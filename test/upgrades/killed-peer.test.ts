@@ -5,15 +5,15 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { mixedPeers } from './mixed-peers.ts';
-import { releasesFrom } from './releases.ts';
+import { oldPeers } from './mixed-peers.ts';
+import { peerFormatsFrom } from './releases.ts';
 
 const NOBODY_HAS = '7'.repeat(40);
 const large = () => randomBytes(2_000_000).toString('hex');
 
-for (const release of releasesFrom('0.3.0')) {
+for (const release of peerFormatsFrom('0.3.0')) {
   test(`a peer of ${release.version} that was killed while it watched, followed and received continues all of it`, async (t) => {
-    await using peers = await mixedPeers(t, release);
+    await using peers = await oldPeers(t, release);
     const { stage } = peers;
     const write = (folder, entries) => writeEntries(stage.path(folder), entriesOf(entries));
     const equals = (folder, entries) =>
@@ -24,9 +24,9 @@ for (const release of releasesFrom('0.3.0')) {
       return command;
     };
     const startPeer = (...options) =>
-      started('old', 'listening', 'peer', '--api-port', '0', '--downloads', stage.path('in'), ...options);
+      started('own', 'listening', 'peer', '--api-port', '0', '--downloads', stage.path('in'), ...options);
     const ask = async (...args) => {
-      const command = peers.control('old', ...args, '--json');
+      const command = peers.control('own', ...args, '--json');
       const { code, stderr } = await command.ended();
       assert.equal(code, 0, stderr);
       return command.jsonLines;
@@ -36,15 +36,19 @@ for (const release of releasesFrom('0.3.0')) {
     write('lesson', { task: 'one' });
     write('notes', { page: 'one', secret: 'mine' });
     await stage.write('film', 4_000_000);
-    await started('new', 'seeding', 'share', stage.path('lesson'), '--watch');
-    await started('new', 'seeding', 'share', stage.path('film'));
+    const startSharing = async () => [
+      await started('other', 'seeding', 'share', stage.path('lesson'), '--watch'),
+      await started('other', 'seeding', 'share', stage.path('film')),
+    ];
+    const followNotes = () => started('other', 'done', 'get', 'notes', '--follow', '-o', stage.path('out'));
+    const sharing = await startSharing();
     const old = await startPeer('--download-rate', '200');
     await ask('share', stage.path('notes'), '--watch', '--exclude', 'secret', '--background');
     await ask('get', 'lesson', '--follow', ...inBackground);
     await ask('get', NOBODY_HAS, ...inBackground);
     await ask('pause', NOBODY_HAS);
     await equals('in/lesson', { task: 'one' });
-    await started('new', 'done', 'get', 'notes', '--follow', '-o', stage.path('out'));
+    const following = await followNotes();
     writeFileSync(stage.path('in/lesson/answer'), 'mine');
     const second = { task: 'two', large: large() };
     write('lesson', second);
@@ -55,10 +59,12 @@ for (const release of releasesFrom('0.3.0')) {
       const begun = contents.filter(({ state, bytesDone }) => state === 'downloading' && bytesDone > 0);
       return begun.length === 2 && contents;
     });
-    old.kill('SIGKILL');
-    await old.ended();
+    for (const command of [old, ...sharing, following]) {
+      command.kill('SIGKILL');
+      await command.ended();
+    }
     const jobFiles = () =>
-      readdirSync(stage.path('old/peer')).filter((name) =>
+      readdirSync(stage.path('own/peer')).filter((name) =>
         /^(contents|following)\.json$|^(updates|followed)$/.test(name),
       );
     // Later releases keep their jobs in the database.
@@ -66,8 +72,10 @@ for (const release of releasesFrom('0.3.0')) {
 
     write('notes', { page: 'two', secret: 'still mine' });
     peers.upgrade();
+    await startSharing();
     const peer = await startPeer();
     assert.deepEqual(jobFiles(), []);
+    await followNotes();
     await equals('in/lesson', { ...second, answer: 'mine' });
     await equals('out/notes', { page: 'two' });
     await peer.until('the film', () =>

@@ -12,27 +12,43 @@ export const DIRECTIONS = [
 ] as const;
 
 /** Two machines with a data folder each. `old` runs an earlier release, and `new` runs this checkout. */
-export interface MixedPeers extends AsyncDisposable {
+export type MixedPeers = Machines<Age>;
+
+export interface Machines<Name extends string> extends AsyncDisposable {
   readonly stage: Stage;
   /** Starts a command in the stage's network. Disposing of the machines kills it. */
-  run(machine: Age, command: string, ...args: string[]): SwarmkeeperProcess;
+  run(machine: Name, command: string, ...args: string[]): SwarmkeeperProcess;
   /** Starts a command that talks only to the machine's running peer. */
-  control(machine: Age, command: string, ...args: string[]): SwarmkeeperProcess;
+  control(machine: Name, command: string, ...args: string[]): SwarmkeeperProcess;
   /** Starts `peer`, and waits until it listens. */
-  peer(machine: Age, ...args: string[]): Promise<SwarmkeeperProcess>;
+  peer(machine: Name, ...args: string[]): Promise<SwarmkeeperProcess>;
   /** Returns what `list --json` prints. */
-  list(machine: Age): Promise<Record<string, unknown>[]>;
-  /** From now on, the commands of `old` run this checkout. */
+  list(machine: Name): Promise<Record<string, unknown>[]>;
+  /** From now on, the commands of all machines run this checkout. */
   upgrade(): void;
 }
 
-export async function mixedPeers(t: TestContext, release: Release): Promise<MixedPeers> {
-  const programs = { old: await programOf(release), new: SWARMKEEPER };
+export function mixedPeers(t: TestContext, release: Release): Promise<MixedPeers> {
+  return machines(t, release, (machine) => machine === 'old');
+}
+
+/** Machines with any names, which all run the release until `upgrade`. So old and new peers need not understand each other. */
+export function oldPeers(t: TestContext, release: Release): Promise<Machines<string>> {
+  return machines(t, release, () => true);
+}
+
+async function machines(
+  t: TestContext,
+  release: Release,
+  isOld: (machine: string) => boolean,
+): Promise<Machines<string>> {
+  let earlier = await programOf(release);
+  const programFor = (machine: string) => (isOld(machine) ? earlier : SWARMKEEPER);
   const stage = await Stage.open(t);
   const processes = new AsyncDisposableStack();
-  const control: MixedPeers['control'] = (machine, ...args) =>
-    processes.use(new SwarmkeeperProcess([...args, '--data', stage.path(machine)], { program: programs[machine] }));
-  const run: MixedPeers['run'] = (machine, ...args) => control(machine, ...args, ...stage.args);
+  const control: Machines<string>['control'] = (machine, ...args) =>
+    processes.use(new SwarmkeeperProcess([...args, '--data', stage.path(machine)], { program: programFor(machine) }));
+  const run: Machines<string>['run'] = (machine, ...args) => control(machine, ...args, ...stage.args);
   return {
     stage,
     run,
@@ -49,7 +65,7 @@ export async function mixedPeers(t: TestContext, release: Release): Promise<Mixe
       return command.jsonLines;
     },
     upgrade() {
-      programs.old = SWARMKEEPER;
+      earlier = SWARMKEEPER;
     },
     [Symbol.asyncDispose]: () => processes.disposeAsync(),
   };

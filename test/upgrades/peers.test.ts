@@ -7,7 +7,7 @@ import { PeerDatabase } from '../../src/peer/store/database.ts';
 import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { bytesOf, doneOf, listed, Stage } from '../peer/stage.ts';
-import { LAST_RELEASE, programOf, type Release, releasesFrom } from './releases.ts';
+import { LAST_RELEASE, programOf, type Release, releaseOf, releasesFrom } from './releases.ts';
 
 const MIB = 2 ** 20;
 
@@ -89,7 +89,10 @@ for (const release of releasesFrom('0.1.0')) {
     await stage.get(String(sha1), 'out', '--peer', `127.0.0.1:${port}`);
     await stage.assertSame('empty.txt', 'out/empty.txt');
   });
+}
 
+// killed-peer.test.ts has the formats from 0.3.0 on.
+for (const release of new Set([...releasesFrom('0.1.0'), releaseOf('0.2.0')])) {
   test(`the database of ${release.version} opens whole, and its unfinished download resumes`, async (t) => {
     const old = await programOf(release);
     const stage = await Stage.open(t);

@@ -14,20 +14,22 @@ export interface Release {
   readonly commit: string;
   /** The highest feature level that it supports. */
   readonly level: number;
+  /** The version of its `peer.db`. */
+  readonly peerFormat: number;
   /** The commit whose lock file has its libraries: its own, or a later one with the same versions. */
   readonly libraries: string;
 }
 
 /** All releases, oldest first. After a release, add it here. */
 export const RELEASES: readonly Release[] = [
-  { version: '0.1.0', commit: '58084bb', level: 1, libraries: '08551a80' },
-  { version: '0.2.0', commit: '1971003', level: 2, libraries: '08551a80' },
-  { version: '0.3.0', commit: 'bcc293bf', level: 3, libraries: '08551a80' },
-  { version: '0.4.0', commit: '7e812829', level: 4, libraries: '08551a80' },
-  { version: '0.5.0', commit: '348eabf0', level: 4, libraries: '08551a80' },
-  { version: '0.6.0', commit: 'e08745cc', level: 4, libraries: '08551a80' },
-  { version: '0.7.0', commit: '08551a80', level: 4, libraries: '08551a80' },
-  { version: '0.8.0', commit: '357f459d', level: 5, libraries: '357f459d' },
+  { version: '0.1.0', commit: '58084bb', level: 1, peerFormat: 1, libraries: '08551a80' },
+  { version: '0.2.0', commit: '1971003', level: 2, peerFormat: 3, libraries: '08551a80' },
+  { version: '0.3.0', commit: 'bcc293bf', level: 3, peerFormat: 8, libraries: '08551a80' },
+  { version: '0.4.0', commit: '7e812829', level: 4, peerFormat: 11, libraries: '08551a80' },
+  { version: '0.5.0', commit: '348eabf0', level: 4, peerFormat: 12, libraries: '08551a80' },
+  { version: '0.6.0', commit: 'e08745cc', level: 4, peerFormat: 13, libraries: '08551a80' },
+  { version: '0.7.0', commit: '08551a80', level: 4, peerFormat: 13, libraries: '08551a80' },
+  { version: '0.8.0', commit: '357f459d', level: 5, peerFormat: 13, libraries: '357f459d' },
 ];
 
 export const LAST_RELEASE: Release = RELEASES.at(-1)!;
@@ -43,6 +45,15 @@ export function releaseOf(version: string): Release {
 export function releasesFrom(version: string): readonly Release[] {
   const [oldest, ...later] = RELEASES.slice(RELEASES.indexOf(releaseOf(version)));
   return [oldest, ...inSoak(...later.slice(0, -1)), ...later.slice(-1)];
+}
+
+/** Like `releasesFrom`, with the first release of each later format of `peer.db` too. */
+export function peerFormatsFrom(version: string): readonly Release[] {
+  const usual = releasesFrom(version);
+  const first = RELEASES.indexOf(usual[0]);
+  return RELEASES.filter(
+    (release, at) => usual.includes(release) || (at > first && release.peerFormat !== RELEASES[at - 1].peerFormat),
+  );
 }
 
 /**

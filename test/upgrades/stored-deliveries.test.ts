@@ -4,19 +4,19 @@ import { test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { mixedPeers } from './mixed-peers.ts';
-import { programOf, releasesFrom } from './releases.ts';
+import { oldPeers } from './mixed-peers.ts';
+import { peerFormatsFrom, programOf } from './releases.ts';
 
-for (const release of releasesFrom('0.5.0')) {
+for (const release of peerFormatsFrom('0.5.0')) {
   test(`the deliveries of ${release.version} continue after an upgrade`, async (t) => {
-    await using peers = await mixedPeers(t, release);
+    await using peers = await oldPeers(t, release);
     const { stage } = peers;
     writeFileSync(stage.path('key'), formatMemberKey(generateMemberKey()));
     const key = ['--key-file', stage.path('key')];
     const send = async (name: string, to: string) => {
       await stage.write(name, 1_000);
       const { code, stderr } = await peers
-        .run('old', 'send', stage.path(name), '--to', to, '--background', ...key)
+        .run('sender', 'send', stage.path(name), '--to', to, '--background', ...key)
         .ended();
       assert.equal(code, 0, stderr);
     };
@@ -43,8 +43,8 @@ for (const release of releasesFrom('0.5.0')) {
         .map(([name, { state, to, until, done, total }]) => [name, state, to, until, done, total])
         .sort();
 
-    const early = await peers.peer('new', '--label', 'early', ...key);
-    const old = await useApiOf(await peers.peer('old', ...key));
+    const early = await peers.peer('early', '--label', 'early', ...key);
+    const old = await useApiOf(await peers.peer('sender', ...key));
     await send('open', 'early,late');
     await send('ended', 'early');
     await reach('open', 'open', 1);
@@ -53,12 +53,11 @@ for (const release of releasesFrom('0.5.0')) {
     await Promise.all([stop(old), stop(early)]);
 
     peers.upgrade();
-    const upgraded = await useApiOf(await peers.peer('old', ...key));
+    const upgraded = await useApiOf(await peers.peer('sender', ...key));
     await reach('open', 'open', 1);
     assert.deepEqual(await counts(), before);
     await send('later', 'late');
-    const lateArgs = ['--api-port', '0', '--data', stage.path('late'), '--downloads', stage.path('late-in')];
-    await using _late = new SwarmkeeperProcess(['peer', ...lateArgs, '--label', 'late', ...key, ...stage.args]);
+    await peers.peer('late', '--label', 'late', ...key);
     await reach('open', 'complete', 2);
     await reach('later', 'complete', 1);
     const [copy] = globSync('late-in/from-*/open', { cwd: stage.folder });
@@ -66,7 +65,7 @@ for (const release of releasesFrom('0.5.0')) {
     const after = await counts();
     await stop(upgraded);
 
-    const backArgs = ['peer', '--api-port', '0', '--data', stage.path('old'), ...key, ...stage.args];
+    const backArgs = ['peer', '--api-port', '0', '--data', stage.path('sender'), ...key, ...stage.args];
     await using back = new SwarmkeeperProcess(backArgs, { program: await programOf(release) });
     if (release.version === '0.5.0') {
       const { code, stdout, stderr } = await back.ended();
@@ -78,7 +77,7 @@ for (const release of releasesFrom('0.5.0')) {
       assert.deepEqual(await counts(), after);
       await stop(back);
     }
-    await useApiOf(await peers.peer('old', ...key));
+    await useApiOf(await peers.peer('sender', ...key));
     assert.deepEqual(await counts(), after);
   });
 }

@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { globSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { test } from 'node:test';
+import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
+import { assertFiles } from '../../src/peer/content/testing/test-managers.ts';
+import { testContent } from '../../src/peer/store/testing/test-content.ts';
+import { sendRange, serve } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
 import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { doneOf } from '../peer/stage.ts';
 import { mixedPeers } from './mixed-peers.ts';
-import { releasesFrom } from './releases.ts';
+import { releaseOf, releasesFrom } from './releases.ts';
 
 function halfIn(folder: string, site: TestSite) {
   const sizes = () => globSync(`${folder}/*.swarmkeeper-part/*`).map((path) => statSync(path).size);
@@ -52,3 +56,27 @@ for (const release of releasesFrom('0.5.0')) {
     assert.deepEqual([web.sha256, web.digestFrom], [site.sha256, 'user']);
   });
 }
+
+test('a link that waited for its metadata in 0.8.0 keeps its xs= and ws=', async (t) => {
+  await using peers = await mixedPeers(t, releaseOf('0.8.0'));
+  const content = testContent([{ path: [], length: 50_000 }], { pieceLength: 16_384 });
+  let isUp = false;
+  const { url } = await serve(t, (request, response) => {
+    if (!isUp) response.writeHead(503).end();
+    else if (request.url === '/x.torrent') response.end(content.metainfo);
+    else sendRange(content, request, response);
+  });
+  const old = await peers.peer('old');
+  const link = `magnet:?xt=urn:btih:${formatInfoHash(content.info.infoHash)}&xs=${url}x.torrent&ws=${url}`;
+  const { code, stderr } = await peers
+    .control('old', 'get', link, '-o', peers.stage.path('got'), '--background')
+    .ended();
+  assert.equal(code, 0, stderr);
+  old.kill('SIGKILL');
+  await old.ended();
+
+  isUp = true;
+  peers.upgrade();
+  await (await peers.peer('old')).printed('the download', ({ event }) => event === 'arrived');
+  assertFiles(peers.stage.path('got'), content);
+});

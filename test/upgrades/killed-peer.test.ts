@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
@@ -10,6 +11,11 @@ import { peerFormatsFrom } from './releases.ts';
 
 const NOBODY_HAS = '7'.repeat(40);
 const large = () => randomBytes(2_000_000).toString('hex');
+
+async function contentsOf(peer) {
+  const { apiPort } = peer.jsonLines.find(({ event }) => event === 'listening');
+  return (await (await fetch(`http://127.0.0.1:${apiPort}/api/v1/contents`)).json()).contents;
+}
 
 for (const release of peerFormatsFrom('0.3.0')) {
   test(`a peer of ${release.version} that was killed while it watched, followed and received continues all of it`, async (t) => {
@@ -53,12 +59,17 @@ for (const release of peerFormatsFrom('0.3.0')) {
     const second = { task: 'two', large: large() };
     write('lesson', second);
     await ask('get', 'film', ...inBackground);
-    const { apiPort } = old.jsonLines.find(({ event }) => event === 'listening');
     const before = await waitFor('both downloads to be under way', async () => {
-      const { contents } = await (await fetch(`http://127.0.0.1:${apiPort}/api/v1/contents`)).json();
+      const contents = await contentsOf(old);
       const begun = contents.filter(({ state, bytesDone }) => state === 'downloading' && bytesDone > 0);
       return begun.length === 2 && contents;
     });
+    const film = before.find(({ name }) => name === 'film');
+    const recordedChunks = () => {
+      using db = new DatabaseSync(stage.path('own/peer/peer.db'), { readOnly: true });
+      return Number(db.prepare('SELECT count(*) AS chunks FROM CHUNK WHERE sha1 = ?').get(film.sha1).chunks);
+    };
+    const chunks = await waitFor('a part of the film to be recorded', recordedChunks);
     for (const command of [old, ...sharing, following]) {
       command.kill('SIGKILL');
       await command.ended();
@@ -72,9 +83,15 @@ for (const release of peerFormatsFrom('0.3.0')) {
 
     write('notes', { page: 'two', secret: 'still mine' });
     peers.upgrade();
-    await startSharing();
     const peer = await startPeer();
     assert.deepEqual(jobFiles(), []);
+    // Nobody shares the film yet, so these bytes are from before the upgrade.
+    await waitFor('the recorded part of the film', async () => {
+      const { state, bytesDone } = (await contentsOf(peer)).find(({ sha1 }) => sha1 === film.sha1);
+      return state === 'downloading' && bytesDone > 0;
+    });
+    assert.ok(recordedChunks() >= chunks);
+    await startSharing();
     await followNotes();
     await equals('in/lesson', { ...second, answer: 'mine' });
     await equals('out/notes', { page: 'two' });

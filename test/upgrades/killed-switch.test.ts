@@ -5,7 +5,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { missingPrograms } from '../harness/programs.ts';
-import { mixedPeers } from './mixed-peers.ts';
+import { oldPeers } from './mixed-peers.ts';
 import { releasesFrom } from './releases.ts';
 
 const skip = missingPrograms('strace');
@@ -16,16 +16,18 @@ for (const release of releasesFrom('0.4.0')) {
   test(`a follower of ${release.version} that was killed during a switch opens whole, with its previous version`, {
     skip,
   }, async (t) => {
-    await using peers = await mixedPeers(t, release);
+    await using peers = await oldPeers(t, release);
     const { stage } = peers;
     const work = stage.path('in/.swarmkeeper-update-lesson');
     const change = (task: string) => writeFileSync(stage.path('lesson/task'), task);
-    const follow = () => peers.run('old', 'get', 'lesson', '--follow', '-o', stage.path('in'));
+    const follow = () => peers.run('follower', 'get', 'lesson', '--follow', '-o', stage.path('in'));
+    const watch = () => peers.run('publisher', 'share', stage.path('lesson'), '--watch');
     const said = (command, event: string, version: number) =>
       command.until(event, () => command.jsonLines.find((line) => line.event === event && line.version === version));
 
     writeEntries(stage.path('lesson'), entriesOf({ ...FILES, task: 'one' }));
-    await said(peers.run('new', 'share', stage.path('lesson'), '--watch'), 'published', 1);
+    const publisher = watch();
+    await said(publisher, 'published', 1);
     const old = follow();
     await said(old, 'updated', 1);
     writeFileSync(stage.path('in/lesson/task'), 'my answer');
@@ -36,8 +38,12 @@ for (const release of releasesFrom('0.4.0')) {
     change('two');
     await old.ended();
     assert.ok(readdirSync(work).includes('journal-begun.json'));
+    publisher.kill('SIGINT');
+    await publisher.ended();
 
     peers.upgrade();
+    const upgraded = watch();
+    await upgraded.printed('it seeds', ({ event }) => event === 'seeding');
     const follower = follow();
     await said(follower, 'updated', 2);
     change('three');
@@ -47,7 +53,9 @@ for (const release of releasesFrom('0.4.0')) {
     follower.kill('SIGINT');
     await follower.ended();
 
-    const reverted = await peers.run('old', 'get', 'lesson', '--previous', '--no-seed', '-o', stage.path('in')).ended();
+    const reverted = await peers
+      .run('follower', 'get', 'lesson', '--previous', '--no-seed', '-o', stage.path('in'))
+      .ended();
     assert.equal(reverted.code, 0, reverted.stdout);
     assert.deepEqual(readEntries(stage.path('in/lesson')), entriesOf({ ...FILES, task: 'two', ...kept }));
   });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { decodeUserText } from '../../src/runtime/files/user-text.ts';
+import { decodeUserText, UserTextError } from '../../src/runtime/files/user-text.ts';
 import { parseInfoHashList } from '../../src/tracker/base/info-hash-list.ts';
 import { anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
@@ -7,8 +7,8 @@ import type { Target } from '../target.ts';
 /** A file with info-hashes that an administrator imports. */
 export const infoHashLists: Target = {
   name: 'info-hash-lists',
-  covers: ['tracker/base/info-hash-list.ts', 'runtime/files/user-text.ts'],
-  refusals: [],
+  covers: ['tracker/base/info-hash-list.ts', 'runtime/files/user-text.ts', 'runtime/text/lines.ts'],
+  refusals: [UserTextError],
   tokens: ['\n', '\r', '\0', '\r\n', '#', '"', ',', '\ufeff'],
   sample: (random) =>
     Buffer.from(

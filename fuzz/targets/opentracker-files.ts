@@ -4,7 +4,7 @@ import { CommandError } from '../../src/cli/command-error.ts';
 import { parseStateDump } from '../../src/cli/instance/opentracker-state.ts';
 import { parseOpentrackerConfig } from '../../src/cli/options/opentracker-config.ts';
 import { listenAddresses } from '../../src/cli/options/option-values.ts';
-import { decodeUserText } from '../../src/runtime/files/user-text.ts';
+import { decodeUserText, UserTextError } from '../../src/runtime/files/user-text.ts';
 import { MAX_DOWNLOADS } from '../../src/tracker/answering/download-counts.ts';
 import { anyHost, anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
@@ -13,7 +13,7 @@ import type { Target } from '../target.ts';
 export const opentrackerFiles: Target = {
   name: 'opentracker-files',
   covers: ['cli/options/opentracker-config.ts', 'cli/instance/opentracker-state.ts'],
-  refusals: [CommandError],
+  refusals: [CommandError, UserTextError],
   tokens: ['\n', '\r', '\0', '#', ':', '[', ']', '\nlisten.tcp ', '\naccess.blacklist ', '\ntracker.rootdir '],
   sample(random) {
     const line = () =>

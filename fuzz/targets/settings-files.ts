@@ -9,14 +9,14 @@ import {
   generateMemberKey,
   MemberKeyError,
   parseMemberKey,
-  readMemberKey,
 } from '../../src/cluster/transport/member-key.ts';
+import { readMemberKey } from '../../src/cluster/transport/read-member-key.ts';
 import type { Target } from '../target.ts';
 
 /** Files that people edit or that a crash may have damaged: the key and the admin token. */
 export const settingsFiles: Target = {
   name: 'settings-files',
-  covers: ['cli/options/access-tokens.ts', 'cluster/transport/member-key.ts'],
+  covers: ['cli/options/access-tokens.ts', 'cluster/transport/member-key.ts', 'cluster/transport/read-member-key.ts'],
   refusals: [MemberKeyError, CommandError],
   quickInputs: 30,
   sample(random) {

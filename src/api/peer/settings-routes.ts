@@ -1,9 +1,10 @@
 // Routes that change the name, the labels and the key for sending. A key only ever goes in: no route returns one.
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import { type MemberKey, parseKeyFile } from '../../cluster/transport/member-key.ts';
+import { type MemberKey, parseMemberKey } from '../../cluster/transport/member-key.ts';
 import { PeerError } from '../../peer/control/peer-error.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import { decodeUserText, UserTextError } from '../../runtime/files/user-text.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { refuse } from './peer-errors.ts';
 import { KeyChangeSchema, NamesChangeSchema, PeerStatusSchema } from './peer-schemas.ts';
@@ -43,8 +44,10 @@ export function settingsRoutes(service: PeerService): FastifyPluginAsyncZod {
 /** @throws {PeerError} NOT_A_KEY, because BAD_KEY means that the saved key is damaged */
 function keyIn(base64: string): MemberKey {
   try {
-    return parseKeyFile(Buffer.from(base64, 'base64'), 'the file');
+    return parseMemberKey(decodeUserText(Buffer.from(base64, 'base64')), 'the file');
   } catch (cause) {
-    throw new PeerError('NOT_A_KEY', (cause as Error).message, { cause });
+    const message =
+      cause instanceof UserTextError ? `the file is not a key: ${cause.message}` : (cause as Error).message;
+    throw new PeerError('NOT_A_KEY', message, { cause });
   }
 }

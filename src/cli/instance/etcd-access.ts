@@ -44,7 +44,7 @@ export function checkEtcd(options: InstanceOptions, command: CommandUnknownOpts)
 function loginOf(file: string | undefined): EtcdLogin | undefined {
   const text = file === undefined ? (process.env[ETCD_LOGIN_VARIABLE] ?? '') : readText('--etcd-login-file', file);
   if (file === undefined && text === '') return undefined;
-  const [, user, password] = /^(?:\s*\n)?([^:\r\n]+):([^\r\n]+)(?:[\r\n]\s*)?$/.exec(text) ?? [];
+  const [, user, password] = /^(?:\s*[\r\n])?([^:\r\n]+):([^\r\n]+)(?:[\r\n]\s*)?$/.exec(text) ?? [];
   if (user === undefined) {
     throw new CommandError('BAD_LOGIN', `${file ?? ETCD_LOGIN_VARIABLE} must contain one line: USER:PASSWORD`);
   }

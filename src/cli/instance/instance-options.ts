@@ -1,7 +1,8 @@
 import { homedir, networkInterfaces } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import type { CommandUnknownOpts, Option } from '@commander-js/extra-typings';
-import { type MemberKey, readMemberKey, SECOND_KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
+import { type MemberKey, SECOND_KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
+import { readMemberKey } from '../../cluster/transport/read-member-key.ts';
 import { isLoopback } from '../../net/address.ts';
 import type { FollowedList } from '../../tracker/base/admission.ts';
 import { commandWith, flagOf, formatValue, type ValuesOf } from '../options/flags.ts';

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { isLocalBroker, parseBroker, readBrokerLogin } from '../../cluster/transport/jms/broker-address.ts';
+import { isLocalBroker, parseBroker } from '../../cluster/transport/jms/broker-address.ts';
+import { readBrokerLogin } from '../../cluster/transport/jms/broker-login.ts';
 import type { MemberAddress } from '../../cluster/transport/lan/introductions.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
 import { isLoopback, isWildcard } from '../../net/address.ts';

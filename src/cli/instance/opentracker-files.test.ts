@@ -95,7 +95,7 @@ test('a mistake is reported with its line', () => {
 test('a dump is read plain or compressed, and its unusable lines are named', () => {
   const [a, b] = ['a'.repeat(40), 'b'.repeat(40)];
   const text = `${a.toUpperCase()}:29971015:7\r\n\r\n${b}:29971015:99999999999\r\n${b}:29971015:0`;
-  for (const content of [text, gzipSync(text), Buffer.from(text, 'utf16le')]) {
+  for (const content of [text, gzipSync(text), Buffer.from(`\ufeff${text}`, 'utf16le'), text.replaceAll('\n', '')]) {
     const dump = readStateDump(file('dump', content));
     assert.deepEqual(Object.fromEntries([...parseStateDump(dump.text)].flat()), { [a]: 7, [b]: 0 });
     assert.match(problemsOfDump(dump).join(), /on line 3; all others are used/);

@@ -4,6 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { decodeUserText } from '../../runtime/files/user-text.ts';
 import type { Logger } from '../../runtime/logger.ts';
+import { eachLine } from '../../runtime/text/lines.ts';
 import { MAX_DOWNLOAD_COUNTS, MAX_DOWNLOADS } from '../../tracker/answering/download-counts.ts';
 import { BadLines, badLinesText } from '../../tracker/base/info-hash-list.ts';
 import type { DownloadCounts } from '../../tracker/base/messages/forward-messages.ts';
@@ -56,10 +57,10 @@ export function readStateDump(path: string): StateDump {
 /** Returns the counts in parts that each fit into one change. Skips empty lines and lines that begin with `#`. */
 export function* parseStateDump(text: string, bad = new BadLines()): Generator<DownloadCounts> {
   let counts: [string, number][] = [];
-  for (let at = 0, number = 1; at < text.length; number++) {
-    const end = text.indexOf('\n', at);
-    const line = text.slice(at, end < 0 ? text.length : end).trim();
-    at = end < 0 ? text.length : end + 1;
+  let number = 0;
+  for (const whole of eachLine(text)) {
+    const line = whole.trim();
+    number++;
     const [, sha1, downloads] = LINE.exec(line) ?? [];
     if (sha1 !== undefined && Number(downloads) <= MAX_DOWNLOADS) counts.push([sha1.toLowerCase(), Number(downloads)]);
     else if (line !== '' && !line.startsWith('#')) bad.add(number);

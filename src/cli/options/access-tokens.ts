@@ -1,5 +1,4 @@
 import { fileProblem } from '../../runtime/files/file-problem.ts';
-import { readUserText } from '../../runtime/files/user-text.ts';
 import { CommandError } from '../command-error.ts';
 
 export const ADMIN_TOKEN_VARIABLE = 'SWARMKEEPER_ADMIN_TOKEN';
@@ -31,6 +30,7 @@ async function readToken(
   let text = process.env[variable] ?? '';
   if (file === undefined && text === '') return undefined;
   if (file !== undefined) {
+    const { readUserText } = await import('../../runtime/files/user-text.ts');
     try {
       text = readUserText(file).text.trim();
     } catch (error) {

@@ -1,5 +1,5 @@
 import { fileProblem } from '../../runtime/files/file-problem.ts';
-import { readUserText, UNDECODABLE } from '../../runtime/files/user-text.ts';
+import { LINE_END } from '../../runtime/text/lines.ts';
 import { CommandError } from '../command-error.ts';
 import { isCommandName } from '../command-names.ts';
 
@@ -20,17 +20,19 @@ export interface ConfigurationFile {
  * @throws {CommandError} BAD_CONFIG, which names the line
  */
 export async function readConfigurationFile(path: string, example: string): Promise<ConfigurationFile> {
+  // Every command loads this module, but most have no file to decode.
+  const { readUserText } = await import('../../runtime/files/user-text.ts');
   let text: string;
   try {
     ({ text } = readUserText(path, { maxBytes: LONGEST_FILE_BYTES }));
   } catch (cause) {
     throw badConfig(path, fileProblem(cause as Error), cause);
   }
-  const lines = text.split('\n');
+  const lines = text.split(LINE_END);
   const { parse } = await import('smol-toml');
   let tables: Record<string, Table>;
   try {
-    tables = parse(text) as Record<string, Table>;
+    tables = parse(lines.join('\n')) as Record<string, Table>;
   } catch (cause) {
     const { line = 1, message } = cause as Error & { line?: number };
     // The rest of the message quotes the file, which may be a secret that was given by mistake.
@@ -69,7 +71,8 @@ export async function readConfigurationFile(path: string, example: string): Prom
 
 /** Returns what is wrong with a valid value that cannot be what its author meant. */
 export function misreadValue(value: string, isPath: boolean): string | undefined {
-  if (value.includes(UNDECODABLE)) return 'has characters that are neither UTF-8 nor UTF-16; save the file as UTF-8';
+  // The decoder leaves U+FFFD in place of such bytes.
+  if (value.includes('\ufffd')) return 'has characters that are neither UTF-8 nor UTF-16; save the file as UTF-8';
   // "C:\temp\new" is valid TOML, with a tab and a line break.
   if (isPath && /\p{Cc}/u.test(value)) return `has a control character; ${BACKSLASHES}`;
   return undefined;

@@ -6,6 +6,7 @@ import { InvalidArgumentError } from '@commander-js/extra-typings';
 import { authority } from '../../net/address.ts';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { readUserText } from '../../runtime/files/user-text.ts';
+import { LINE_END } from '../../runtime/text/lines.ts';
 import type { ListenAddress } from '../../tracker/base/listen-address.ts';
 import { MOST_SERVE_THREADS } from '../../tracker/threads/thread-count.ts';
 import { badConfig, misreadValue } from './configuration-file.ts';
@@ -110,7 +111,7 @@ interface Line {
 }
 
 function linesOf(text: string, path: string): Line[] {
-  return text.split('\n').flatMap((whole, at) => {
+  return text.split(LINE_END).flatMap((whole, at) => {
     const line = whole.trim();
     if (line === '' || line.startsWith('#')) return [];
     const [key] = line.split(/\s/, 1);

@@ -2,7 +2,7 @@
 // Nothing else may: users and scripts leave out the key in order to be asked.
 
 import { Option } from '@commander-js/extra-typings';
-import { KEY_VARIABLE, type MemberKey, readMemberKey } from '../../cluster/transport/member-key.ts';
+import { KEY_VARIABLE, type MemberKey } from '../../cluster/transport/member-key.ts';
 import { savedKey } from '../../peer/control/saved-settings.ts';
 import { isTyped } from '../options/configuration.ts';
 import { watchedTerminal } from '../terminal/output.ts';
@@ -24,7 +24,9 @@ export function withoutKeyOption() {
  */
 export async function sendingKey(options: KeyOptions): Promise<MemberKey | null> {
   if (options.withoutKey) return null;
-  return readMemberKey(options.keyFile, process.env) ?? savedKey(await dataOfPeer(options));
+  if (keyOverruledBy(options) === undefined) return savedKey(await dataOfPeer(options));
+  const { readMemberKey } = await import('../../cluster/transport/read-member-key.ts');
+  return readMemberKey(options.keyFile, process.env) ?? null;
 }
 
 /** Returns the option or variable that `sendingKey` prefers to the saved key, if any. */

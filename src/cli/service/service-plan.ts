@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { isSea } from 'node:sea';
-import { KEY_VARIABLE, readMemberKey } from '../../cluster/transport/member-key.ts';
+import { KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
+import { readMemberKey } from '../../cluster/transport/read-member-key.ts';
 import { CommandError } from '../command-error.ts';
 import { allArguments } from '../options/configuration.ts';
 import { LAUNCHER, ownCommand } from '../own-program.ts';

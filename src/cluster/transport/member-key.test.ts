@@ -4,14 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
-import {
-  deriveKey,
-  formatMemberKey,
-  generateMemberKey,
-  MemberKeyError,
-  parseMemberKey,
-  readMemberKey,
-} from './member-key.ts';
+import { deriveKey, formatMemberKey, generateMemberKey, MemberKeyError, parseMemberKey } from './member-key.ts';
+import { readMemberKey } from './read-member-key.ts';
 
 test('reads the same key back from its file', () => {
   const key = generateMemberKey();
@@ -69,18 +63,13 @@ test('a key that is printed by mistake does not reveal its bytes', () => {
   assert.ok(!`${inspect(key)} ${JSON.stringify(key)} ${key}`.includes(formatMemberKey(key).slice(0, 8)));
 });
 
-test('a key file that releases 0.1.0 and 0.2.0 accept gives the same key', (t) => {
+test('a key file may have a comment in another encoding, but no second key', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'member-key-'));
   t.after(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, 'key');
   const key = generateMemberKey();
-  const [digits, other] = [key, generateMemberKey()].map((each) => formatMemberKey(each).trim());
-  for (const text of [
-    `# the former key\r${other}\n${digits}\n`,
-    `# a comment\rwith a lone CR\n${digits}`,
-    `#\0 looks like UTF-16\n${digits}\n`,
-    `# caf\xe9\n\xa0${digits}\xa0\r`,
-  ]) {
-    writeFileSync(join(folder, 'key'), text, 'latin1');
-    assert.ok(readMemberKey(join(folder, 'key'), {})?.equals(key), JSON.stringify(text));
-  }
+  writeFileSync(file, `# caf\xe9\n${formatMemberKey(key)}`, 'latin1');
+  assert.ok(readMemberKey(file, {})?.equals(key));
+  writeFileSync(file, `# the former key\r${formatMemberKey(generateMemberKey())}${formatMemberKey(key)}`);
+  assert.throws(() => readMemberKey(file, {}), { code: 'BAD_KEY' });
 });

@@ -1,7 +1,6 @@
 import { createSecretKey, hkdfSync, type KeyObject, randomBytes } from 'node:crypto';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { fileProblem } from '../../runtime/files/file-problem.ts';
-import { decodeUserText, readUserText, type UserText } from '../../runtime/files/user-text.ts';
+import { LINE_END } from '../../runtime/text/lines.ts';
 
 /**
  * The secret that the members of one cluster share. As a KeyObject it can be passed to a worker and is not printed by
@@ -21,8 +20,6 @@ export const KEY_VARIABLE = 'SWARMKEEPER_KEY';
 export const SECOND_KEY_VARIABLE = 'SWARMKEEPER_SECOND_KEY';
 const KEY_BYTES = 32;
 const HEX_DIGITS = KEY_BYTES * 2;
-/** A key file is one line. Anything much longer is some other file. */
-const LONGEST_FILE_BYTES = 4096;
 
 export class MemberKeyError extends CodedError<'BAD_KEY'> {
   override readonly name = 'MemberKeyError';
@@ -46,7 +43,7 @@ export function formatMemberKey(key: MemberKey): string {
  * is not 64 hexadecimal digits
  */
 export function parseMemberKey(text: string, source = 'the key'): MemberKey {
-  const lines = text.split(/\r?\n/).map((line) => line.trim());
+  const lines = text.split(LINE_END).map((line) => line.trim());
   const digits = lines.filter((line) => line !== '' && !line.startsWith('#')).join('\n');
   if (!/^[0-9a-f]*$/i.test(digits) || digits.length !== HEX_DIGITS) {
     const found = /^[0-9a-f]*$/i.test(digits) ? `${digits.length}` : 'other characters';
@@ -61,39 +58,6 @@ export function parseMemberKey(text: string, source = 'the key'): MemberKey {
     );
   }
   return createSecretKey(bytes);
-}
-
-/** Parses the bytes of a key file, in UTF-8 or UTF-16. @throws {MemberKeyError} */
-export function parseKeyFile(bytes: Buffer, source: string): MemberKey {
-  try {
-    // Releases 0.1.0 and 0.2.0 read each byte as a character, and a lone CR did not end a comment. Every file that
-    // they accept must give the same key here, or a cluster would split during an upgrade.
-    return parseMemberKey(bytes.toString('latin1'), source);
-  } catch {
-    return parseMemberKey(decodeUserText(bytes), source);
-  }
-}
-
-/**
- * Reads the key of this instance from the file, or else from the variable. Returns undefined if neither is given.
- * @throws {MemberKeyError} if the file cannot be read or the key is invalid
- */
-export function readMemberKey(
-  keyFile: string | undefined,
-  environment: NodeJS.ProcessEnv,
-  variable = KEY_VARIABLE,
-): MemberKey | undefined {
-  if (keyFile !== undefined) {
-    let file: UserText;
-    try {
-      file = readUserText(keyFile, { maxBytes: LONGEST_FILE_BYTES });
-    } catch (cause) {
-      throw new MemberKeyError(`cannot read the key file ${keyFile}: ${fileProblem(cause as Error)}`, { cause });
-    }
-    return parseKeyFile(file.bytes, keyFile);
-  }
-  const given = environment[variable];
-  return given === undefined || given === '' ? undefined : parseMemberKey(given, variable);
 }
 
 /**

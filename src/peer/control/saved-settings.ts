@@ -3,7 +3,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { deriveKey, formatMemberKey, type MemberKey, readMemberKey } from '../../cluster/transport/member-key.ts';
+import { deriveKey, formatMemberKey, type MemberKey, parseMemberKey } from '../../cluster/transport/member-key.ts';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { removeFile } from '../../runtime/files/remove-file.ts';
@@ -51,7 +51,7 @@ export function saveNames(folder: string, names: SavedNames): void {
 export function savedKey(data: string | undefined): MemberKey | null {
   const file = savedKeyFile(data);
   try {
-    return existsSync(file) ? readMemberKey(file, {})! : null;
+    return existsSync(file) ? parseMemberKey(readFileSync(file, 'utf8')) : null;
   } catch (cause) {
     const advice = 'save it again with `swarmkeeper key FILE`, or run `swarmkeeper key --forget`';
     throw new PeerError('BAD_KEY', `your saved key ${file} is damaged or unreadable; ${advice}`, { cause });

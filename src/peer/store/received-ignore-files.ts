@@ -36,7 +36,7 @@ export async function receivedIgnoreFiles(
     const names = listed.slice(prefix.length).split('/');
     const bytes = bytesOf(join(path, ...names))?.subarray(0, info.files.lengthOf(index));
     if (!bytes || !hasChunks(bytes, manifest, index)) continue;
-    files.push({ folder: names.slice(0, -1), patterns: patternsIn(decodeUserText(bytes, { keepsLineEnds: true })) });
+    files.push({ folder: names.slice(0, -1), patterns: patternsIn(decodeUserText(bytes)) });
   }
   return { sentBy: info.sent?.from, files };
 }

@@ -1,12 +1,14 @@
-// Reads the files that people write: configurations, lists, keys, tokens, logins and certificates. Editors,
-// spreadsheets and PowerShell save the same text in many ways, and all of them must give the same result.
+// Reads the files that people write: configurations, lists, keys, tokens, logins and certificates. They are UTF-8,
+// unless a byte-order mark says UTF-16, as PowerShell writes it. Line ends are left to the parsers.
 
 import { closeSync, openSync, readSync } from 'node:fs';
+import { getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { CodedError } from '../coded-error.ts';
 
 /** More than any configuration, key or bundle of certificates has. Anything longer is some other file. */
 const DEFAULT_MAX_BYTES = 4 << 20;
 const CHUNK_BYTES = 64 << 10;
+const UTF16_MARK_BYTES = 2;
 /** Stands in the text for bytes that are neither UTF-8 nor UTF-16. */
 export const UNDECODABLE = '\ufffd';
 
@@ -16,12 +18,12 @@ export interface UserTextOptions {
    * Refuse undecodable bytes, as a password needs. Otherwise each becomes UNDECODABLE, which does no harm in a comment.
    */
   readonly isExact?: boolean;
-  /** Leave each CR as it is, for a format in which it can be part of a line. */
-  readonly keepsLineEnds?: boolean;
+  /** Accept zero bytes, for a format that has them. */
+  readonly allowsZeros?: boolean;
 }
 
 export interface UserText {
-  /** Without byte-order marks, and with `\n` at the ends of lines. */
+  /** Without the byte-order mark. */
   readonly text: string;
   /** As they were saved. */
   readonly bytes: Buffer;
@@ -35,7 +37,7 @@ export class UserTextError extends CodedError<'TOO_LONG' | 'NOT_UNICODE'> {
 }
 
 /**
- * Reads a file or named pipe in UTF-8 or UTF-16, with any line ends.
+ * Reads a file or named pipe.
  * @throws {UserTextError} or the system's error; `fileProblem` explains both
  */
 export function readUserText(path: string, options: UserTextOptions = {}): UserText {
@@ -64,7 +66,7 @@ export async function receiveUserText(
   const chunks = new Chunks(options);
   for await (const chunk of stream) {
     chunks.add(chunk);
-    if (options.isOneLine && decodeUserText(chunks.bytes()).includes('\n')) break;
+    if (options.isOneLine && /[\r\n]/.test(decodeUserText(chunks.bytes()))) break;
   }
   return chunks.whole();
 }
@@ -79,45 +81,46 @@ export async function* userTextParts(stream: AsyncIterable<Buffer>, maxBytes: nu
     bytes += chunk.length;
     requireLength(bytes, maxBytes);
     if (decoder === undefined) head = Buffer.concat([head, chunk]);
-    if (head.length < 2) continue;
+    if (head.length < UTF16_MARK_BYTES) continue;
     const fresh = decoder === undefined ? head : chunk;
-    decoder ??= new TextDecoder(encodingOf(head));
+    decoder ??= new TextDecoder(getBOMEncoding(head) ?? 'utf-8');
     const text = decoder.decode(fresh, { stream: true });
-    const end = text.lastIndexOf('\n') + 1;
-    if (end > 0) yield withPlainLineEnds(withoutMarks(rest + text.slice(0, end)));
+    refuseZeros(text);
+    const end = endOfWholeLines(text);
+    if (end > 0) yield rest + text.slice(0, end);
     rest = end > 0 ? text.slice(end) : rest + text;
   }
-  yield withPlainLineEnds(withoutMarks(rest + (decoder?.decode() ?? head.toString())));
+  yield rest + (decoder?.decode() ?? decodeUserText(head));
 }
 
-/** Returns the text of a file, as in `UserText`. */
-export function decodeUserText(bytes: Uint8Array, options: Pick<UserTextOptions, 'keepsLineEnds'> = {}): string {
-  const text = withoutMarks(new TextDecoder(encodingOf(bytes)).decode(bytes));
-  return options.keepsLineEnds ? text : withPlainLineEnds(text);
+/** Returns the text of a file, as "decode" in the WHATWG Encoding Standard does. @throws {UserTextError} NOT_UNICODE */
+export function decodeUserText(bytes: Uint8Array, options: Omit<UserTextOptions, 'maxBytes'> = {}): string {
+  const text = legacyHookDecode(bytes);
+  if (!options.allowsZeros) refuseZeros(text);
+  if (options.isExact && text.includes(UNDECODABLE)) {
+    throw new UserTextError('NOT_UNICODE', 'it is neither UTF-8 nor UTF-16; save it as UTF-8');
+  }
+  return text;
 }
 
-/** A file that was converted for Windows twice has CR CR LF. */
-function withPlainLineEnds(text: string): string {
-  return text.replace(/\r(?:\r?\n)?/g, '\n');
+function endOfWholeLines(text: string): number {
+  const end = text.lastIndexOf('\n') + 1;
+  // A CR among the last two characters may belong to a line end that the next chunk completes.
+  return end > 0 ? end : text.slice(0, -2).lastIndexOf('\r') + 1;
 }
 
-/** Joining files leaves the byte-order mark of each at the start of a line. */
-function withoutMarks(text: string): string {
-  return text.replace(/^\ufeff+/gm, '');
+/** Such a text would give a wrong password, or a list that matches nothing. */
+function refuseZeros(text: string): void {
+  if (!text.includes('\0')) return;
+  throw new UserTextError(
+    'NOT_UNICODE',
+    'it has zero bytes, so it is not text, mixes encodings, or is UTF-16 without a byte-order mark; save it as UTF-8',
+  );
 }
 
 function requireLength(bytes: number, maxBytes: number): void {
   if (bytes <= maxBytes) return;
   throw new UserTextError('TOO_LONG', `it is too long: more than ${maxBytes} bytes; check that it is the right file`);
-}
-
-/**
- * Without a byte-order mark, UTF-16 shows in the zero byte of its first character, which is ASCII in all our formats.
- */
-function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second > 0)) return 'utf-16be';
-  return 'utf-8';
 }
 
 class Chunks {
@@ -142,10 +145,6 @@ class Chunks {
 
   whole(): UserText {
     const bytes = this.bytes();
-    const text = decodeUserText(bytes, this.#options);
-    if (this.#options.isExact && text.includes(UNDECODABLE)) {
-      throw new UserTextError('NOT_UNICODE', 'it is neither UTF-8 nor UTF-16; save it as UTF-8');
-    }
-    return { text, bytes };
+    return { text: decodeUserText(bytes, this.#options), bytes };
   }
 }

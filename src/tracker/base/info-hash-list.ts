@@ -1,6 +1,7 @@
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { UserTextError, userTextParts } from '../../runtime/files/user-text.ts';
 import { freeBuffer } from '../../runtime/free-buffer.ts';
+import { eachLine } from '../../runtime/text/lines.ts';
 import { MAX_LISTED } from './admission.ts';
 import { countOf, type PackedHashes, sortedSet } from './packed-hashes.ts';
 
@@ -58,12 +59,7 @@ class InfoHashListParser {
 
   /** @param text whole lines @throws {UserTextError} */
   add(text: string): void {
-    for (let at = 0; at < text.length; ) {
-      const lineEnd = text.indexOf('\n', at);
-      const end = lineEnd < 0 ? text.length : lineEnd;
-      this.#addLine(text.slice(at, end));
-      at = end + 1;
-    }
+    for (const line of eachLine(text)) this.#addLine(line);
   }
 
   /** @throws {UserTextError} */

@@ -1,5 +1,6 @@
 // Reads the users of a list or of an exported table. A line that could be a user is either imported or reported as bad.
 
+import { LINE_END } from '../../../runtime/text/lines.ts';
 import { PASSKEY, USER_ID } from '../../../tracker/base/user-records.ts';
 import { CommandError } from '../../command-error.ts';
 import { isDecoration } from './exported-table.ts';
@@ -48,7 +49,7 @@ export interface PasskeyList {
  * @throws {CommandError} UNCLEAR_COLUMNS, UNCLEAR_VALUE or UNREADABLE_TABLE, if users could be misread
  */
 export function parsePasskeyList(text: string): PasskeyList {
-  const lines = text.split('\n');
+  const lines = text.split(LINE_END);
   const head = headOf(lines);
   const users = new Map<string, ListedUser>();
   const passkeys = new Set<string>();

@@ -5,6 +5,7 @@ import type { GetOptions as PeerGetOptions } from '../../../peer/control/peer-co
 import { isWebUrl } from '../../../peer/control/torrent-path.ts';
 import { fileProblem } from '../../../runtime/files/file-problem.ts';
 import { readUserText } from '../../../runtime/files/user-text.ts';
+import { LINE_END } from '../../../runtime/text/lines.ts';
 import { CommandError } from '../../command-error.ts';
 import { expandHome } from '../../options/home-paths.ts';
 import type { GetOptions } from './get-options.ts';
@@ -75,7 +76,7 @@ function linesIn(path: string): Line[] {
     });
   }
   const lines = text
-    .split(/\r\n?|\n/)
+    .split(LINE_END)
     .map((line, index) => ({ line: line.trim(), where: `line ${index + 1} of ${path}` }));
   const headers = lines.filter(({ line }) => line !== '' && !line.startsWith('#'));
   if (headers.length === 0) throw new CommandError('BAD_HEADER', `${path} has no header; write one as "Name: value"`);

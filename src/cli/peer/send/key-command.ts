@@ -1,5 +1,6 @@
 import { Command } from '@commander-js/extra-typings';
-import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
+import { readMemberKey } from '../../../cluster/transport/read-member-key.ts';
 import {
   fingerprintOf,
   savedKey,

@@ -2,7 +2,7 @@
 
 import { basename, resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { readMemberKey } from '../../../cluster/transport/read-member-key.ts';
 import { DeliveryTries, type TryOptions } from '../../../peer/control/deliveries/delivery-tries.ts';
 import type { LocalSendOptions } from '../../../peer/control/local-peer.ts';
 import type { SentContent } from '../../../peer/control/peer-control.ts';

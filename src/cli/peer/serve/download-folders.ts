@@ -1,7 +1,6 @@
-import { accessSync, constants, existsSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { readUserText } from '../../../runtime/files/user-text.ts';
 
 /** Folders of the user that suit downloads, by their names in `user-dirs.dirs` and in the home folder. */
 const USER_FOLDERS = [
@@ -45,7 +44,7 @@ function userFolder(key: string): string | undefined {
   const file = join(isAbsolute(config) ? config : join(homedir(), '.config'), 'user-dirs.dirs');
   let text: string;
   try {
-    ({ text } = readUserText(file));
+    text = readFileSync(file, 'utf8');
   } catch {
     return undefined;
   }

@@ -7,6 +7,7 @@ import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import { receiveUserText, UserTextError } from '../../../runtime/files/user-text.ts';
+import { LINE_END } from '../../../runtime/text/lines.ts';
 import { CommandError } from '../../command-error.ts';
 import { printLine } from '../../terminal/output.ts';
 import { passwordFile } from './remote-pages.ts';
@@ -37,7 +38,7 @@ export function passwordCommand() {
 async function readLine(): Promise<string> {
   try {
     const { text } = await receiveUserText(process.stdin, { isOneLine: true, isExact: true });
-    return text.split('\n')[0];
+    return text.split(LINE_END)[0];
   } catch (cause) {
     if (!(cause instanceof UserTextError)) throw cause;
     throw new CommandError('BAD_PASSWORD', `cannot read the password: ${cause.message}`, { cause });

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TransportError } from '../member-transport.ts';
-import { isLocalBroker, LOGIN_VARIABLE, parseBroker, readBrokerLogin } from './broker-address.ts';
+import { isLocalBroker, LOGIN_VARIABLE, parseBroker } from './broker-address.ts';
+import { readBrokerLogin } from './broker-login.ts';
 import { openJmsTransport } from './jms-transport.ts';
 
 test('understands the URL of a broker', () => {

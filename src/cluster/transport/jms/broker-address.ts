@@ -1,7 +1,5 @@
 import { unescape as percentDecoded } from 'node:querystring';
 import { isLoopback } from '../../../net/address.ts';
-import { fileProblem } from '../../../runtime/files/file-problem.ts';
-import { readUserText } from '../../../runtime/files/user-text.ts';
 import { TransportError } from '../member-transport.ts';
 
 /** Where a broker listens. */
@@ -30,8 +28,6 @@ export interface BrokerAccess {
 
 export const LOGIN_VARIABLE = 'SWARMKEEPER_BROKER_LOGIN';
 const PORTS = { 'amqp:': 5672, 'amqps:': 5671 } as const;
-/** A login file is one line. Anything much longer is some other file. */
-const LONGEST_FILE_BYTES = 4096;
 
 /**
  * Parses the URL of a broker: `amqp://HOST[:PORT]`, or `amqps://` for TLS. For RabbitMQ, `/VHOST` may follow.
@@ -67,33 +63,4 @@ export function parseBroker(text: string): BrokerAddress {
 /** Returns true if only programs on this machine can reach the broker. */
 export function isLocalBroker({ host }: BrokerAddress): boolean {
   return host === 'localhost' || isLoopback(host);
-}
-
-/**
- * Reads `USER:PASSWORD` from the file, or else from SWARMKEEPER_BROKER_LOGIN. Returns undefined if neither is given.
- * @throws {TransportError} BAD_LOGIN if the file cannot be read or the text has another form
- */
-export function readBrokerLogin(file: string | undefined, environment: NodeJS.ProcessEnv): BrokerLogin | undefined {
-  if (file === undefined) {
-    const given = environment[LOGIN_VARIABLE];
-    return given === undefined || given === '' ? undefined : parseLogin(given, LOGIN_VARIABLE);
-  }
-  let text: string;
-  try {
-    ({ text } = readUserText(file, { maxBytes: LONGEST_FILE_BYTES, isExact: true }));
-  } catch (cause) {
-    const why = fileProblem(cause as Error);
-    throw new TransportError('BAD_LOGIN', `cannot read the broker's login from ${file}: ${why}`, { cause });
-  }
-  return parseLogin(text, file);
-}
-
-function parseLogin(text: string, source: string): BrokerLogin {
-  // Empty lines do not count. A space at the end of the line belongs to the password.
-  const line = text.replace(/^\s*\n|\r?\n\s*$/g, '');
-  const colon = line.indexOf(':');
-  if (colon < 1 || colon === line.length - 1 || /[\r\n]/.test(line)) {
-    throw new TransportError('BAD_LOGIN', `${source} must contain one line: USER:PASSWORD`);
-  }
-  return { user: line.slice(0, colon), password: line.slice(colon + 1) };
 }

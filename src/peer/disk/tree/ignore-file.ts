@@ -10,16 +10,18 @@ import { SourceError } from './source.ts';
 const ICON_LINE = /(?:^|[!/])Icon\r+$/;
 /** Any CR but one in brackets. */
 const LINE_END = /\r(?!\r*\])/;
-/** Appending with `>>` on Windows mixes encodings. UTF-16 read as UTF-8 has zeros, and CR LF read as UTF-16 is U+0A0D. */
-const MIXED = ['\0', '\u0a0d'];
+/** Appending with `>>` on Windows mixes encodings. CR LF read as UTF-16 is U+0A0D. */
+const MIXED = '\u0a0d';
+/** Joining files leaves the byte-order mark of each at the start of a line, where it would disable a pattern. */
+const MARKS = /^\ufeff+/gm;
 
 /** Returns the patterns of an ignore file. @throws {SourceError} for any problem: sharing without them would expose what they hide */
 export function readIgnoreFile(fullPath: string): string[] {
   try {
     if (!statSync(fullPath).isFile()) throw new Error('it is not a regular file; remove it');
-    const { text } = readUserText(fullPath, { keepsLineEnds: true });
-    if (MIXED.some((sign) => text.includes(sign))) {
-      throw new Error('it mixes encodings, or is not text; check its last lines, and save it as UTF-8');
+    const { text } = readUserText(fullPath);
+    if (text.includes(MIXED)) {
+      throw new Error('it mixes encodings; check its last lines, and save it as UTF-8');
     }
     const patterns = patternsIn(text);
     if (patterns.some((pattern) => pattern.includes(UNDECODABLE))) {
@@ -33,7 +35,7 @@ export function readIgnoreFile(fullPath: string): string[] {
 }
 
 export function patternsIn(text: string): string[] {
-  return linesOf(text).filter((line) => line !== '' && !line.startsWith('#'));
+  return linesOf(text.replace(MARKS, '')).filter((line) => line !== '' && !line.startsWith('#'));
 }
 
 function linesOf(text: string): string[] {

@@ -3,7 +3,8 @@
 
 import { type BigIntStats, existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { type MemberKey, readMemberKey } from '../../../cluster/transport/member-key.ts';
+import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import { readMemberKey } from '../../../cluster/transport/read-member-key.ts';
 import { orNothing } from '../system-errors.ts';
 import { namesBelow } from './source-links.ts';
 

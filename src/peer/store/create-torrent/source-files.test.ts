@@ -298,6 +298,8 @@ describe('Patterns', () => {
       writeFileSync(join(path, IGNORE_FILE), bytes);
       assert.deepEqual(await shared(path), ['c']);
     }
+    writeFileSync(join(path, IGNORE_FILE), `\ufeffc\r\n\ufeffa\r\n`);
+    assert.deepEqual(await shared(path), ['b\u00e4']);
     writeFileSync(join(path, IGNORE_FILE), Buffer.from('b\u00e4', 'latin1'));
     await assert.rejects(findSource(path), { code: 'NOT_READABLE', message: /save it as UTF-8/ });
     writeFileSync(join(path, IGNORE_FILE), Buffer.from('# f\u00fcr alle\na', 'latin1'));

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { fileProblem } from '../../../runtime/files/file-problem.ts';
-import { decodeUserText, receiveUserText } from '../../../runtime/files/user-text.ts';
+import { decodeUserText, receiveUserText, type UserTextOptions } from '../../../runtime/files/user-text.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { isWebUrl } from '../../base/web-url.ts';
 import { shownUrl } from '../../swarm/web/web-error.ts';
@@ -9,6 +9,9 @@ import { ServerSession, type SessionOptions } from '../server/server-session.ts'
 import { parseUrl, type WebAddress } from '../typed-url.ts';
 import { UrlError } from '../url-error.ts';
 import { algorithmWith, DigestList, MAX_LIST_BYTES } from './digest-list.ts';
+
+/** `sha256sum -z` ends its lines with a zero byte. */
+const LIST_TEXT: UserTextOptions = { allowsZeros: true, maxBytes: MAX_LIST_BYTES };
 
 /**
  * Reads or fetches a list of digests.
@@ -27,12 +30,12 @@ export async function openList(
   const headers = files.find((file) => URL.parse(file.url)?.origin === url.origin)?.headers ?? {};
   const session = new ServerSession({ url: url.href, headers, isConfined: files[0].isConfined }, options);
   const bytes = await askForSmallFile(session, MAX_LIST_BYTES, 'a list of digests', scope);
-  return new DigestList(decodeUserText(bytes), shownUrl(url));
+  return new DigestList(decodeUserText(bytes, LIST_TEXT), shownUrl(url));
 }
 
 async function readList(path: string): Promise<string> {
   try {
-    return (await receiveUserText(createReadStream(path), { maxBytes: MAX_LIST_BYTES })).text;
+    return (await receiveUserText(createReadStream(path), LIST_TEXT)).text;
   } catch (cause) {
     throw new UrlError('BAD_DIGEST', whyUnread(path, cause as Error), { cause });
   }

@@ -170,6 +170,10 @@ module.exports = {
     parser: 'swc',
     exclude: { path: '\\.(test|conformance)\\.ts$|/testing/' },
     doNotFollow: { path: 'node_modules' },
-    enhancedResolveOptions: { extensions: ['.ts', '.tsx', '.js'] },
+    enhancedResolveOptions: {
+      extensions: ['.ts', '.tsx', '.js'],
+      exportsFields: ['exports'],
+      conditionNames: ['import', 'node', 'default'],
+    },
   },
 };

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import type { TestContext } from 'node:test';
+import { createParser } from 'eventsource-parser';
 
 export interface ServerSentEvent {
   readonly event: string;
@@ -17,15 +18,8 @@ export async function listenTo(t: TestContext, url: string): Promise<ServerSentE
   asking.end();
   const [answer] = await once(asking, 'response');
   assert.equal(answer.statusCode, 200, url);
-  let text = '';
-  answer.setEncoding('utf8').on('data', (part: string) => {
-    const messages = (text + part).split('\n\n');
-    text = messages.pop()!;
-    for (const message of messages) {
-      const [, event, data] = /^event: (\w+)\ndata: (.*)$/.exec(message) ?? [];
-      if (event) heard.push({ event, data: JSON.parse(data) });
-    }
-  });
+  const parser = createParser({ onEvent: ({ event, data }) => event && heard.push({ event, data: JSON.parse(data) }) });
+  answer.setEncoding('utf8').on('data', parser.feed);
   answer.on('error', () => {});
   return heard;
 }

@@ -17,5 +17,8 @@ test('finds the whole events, wherever the stream is divided', async () => {
 
 test('limits each event, and not the stream', async () => {
   assert.equal((await Array.fromAsync(readEvents([...STREAM], 30))).length, 2);
-  await assert.rejects(Array.fromAsync(readEvents([...STREAM], 20)), EventTooLongError);
+  await assert.rejects(
+    Array.fromAsync(readEvents([...`event: long\ndata: ${'x'.repeat(31)}\n\n`], 30)),
+    EventTooLongError,
+  );
 });

@@ -1,3 +1,5 @@
+import { createParser } from 'eventsource-parser';
+
 export interface ServerSentEvent {
   readonly event: string;
   readonly json: string;
@@ -8,24 +10,27 @@ export class EventTooLongError extends Error {
 }
 
 /**
- * Reads server-sent events as our servers write them: a name, and one line of JSON. Skips comments.
- * @throws {EventTooLongError} if an event has more than `mostCharacters`
+ * Yields the server-sent events that have a name, as those of our servers do.
+ * @throws {EventTooLongError} if an unfinished event has more than `mostCharacters`
  */
 export async function* readEvents(
   pieces: AsyncIterable<string>,
-  mostCharacters = Infinity,
+  mostCharacters?: number,
 ): AsyncGenerator<ServerSentEvent> {
-  let text = '';
+  const events: ServerSentEvent[] = [];
+  const parser = createParser({
+    maxBufferSize: mostCharacters,
+    onEvent({ event, data }) {
+      if (event !== undefined) events.push({ event, json: data });
+    },
+    onError({ type }) {
+      // The standard says to ignore the other errors, such as an unknown field.
+      if (type !== 'max-buffer-size-exceeded') return;
+      throw new EventTooLongError(`an event exceeds ${mostCharacters} characters`);
+    },
+  });
   for await (const piece of pieces) {
-    text += piece;
-    if (text.length > mostCharacters) throw new EventTooLongError(`an event exceeds ${mostCharacters} characters`);
-    // A snapshot arrives in many pieces, so search all of it only when its end may be there.
-    if (!piece.includes('\n')) continue;
-    const messages = text.split('\n\n');
-    text = messages.pop()!;
-    for (const message of messages) {
-      const [, event, json] = /^event: ([^\n]+)\ndata: (.*)$/s.exec(message) ?? [];
-      if (event !== undefined) yield { event, json };
-    }
+    parser.feed(piece);
+    yield* events.splice(0);
   }
 }

@@ -6,6 +6,7 @@ import { textWidth, toWidth } from './text-width.ts';
 
 test('counts two columns for wide characters and none for combining marks', () => {
   assert.deepEqual(['', 'abc', 'Björk', 'e\u0301', '日本', 'ｆ', '🎬', '…'].map(textWidth), [0, 3, 5, 1, 4, 2, 2, 1]);
+  assert.equal(textWidth('🇯🇵'), 2);
   assert.equal(textWidth('한국'.normalize('NFD')), 4);
 });
 

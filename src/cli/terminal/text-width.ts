@@ -1,3 +1,4 @@
+import { eastAsianWidth } from 'get-east-asian-width';
 import { visibleText } from '../../runtime/text/visible-text.ts';
 
 /** Returns how many terminal columns a printed text occupies: two for a wide character, none for a combining one. */
@@ -54,12 +55,8 @@ export function canBeCopied(name: string, columns: number): boolean {
 }
 
 function characterWidth(character: string): number {
-  if (ZERO_WIDTH.test(character)) return 0;
-  return WIDE.test(character) ? 2 : 1;
+  return ZERO_WIDTH.test(character) ? 0 : eastAsianWidth(character.codePointAt(0)!);
 }
 
 /** Combining marks, emoji joiners, and the second and third letters of a decomposed Korean syllable. */
 const ZERO_WIDTH = /^[\p{Mn}\p{Me}\p{Default_Ignorable_Code_Point}\u1160-\u11ff]$/u;
-/** East Asian wide and full-width characters and emoji (Unicode Standard Annex 11). */
-const WIDE =
-  /^(?:[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]|\p{Emoji_Presentation})$/u;

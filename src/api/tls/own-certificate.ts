@@ -2,7 +2,6 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import { CertificateFiles } from './certificate-files.ts';
-import { createSelfSigned } from './self-signed.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1_000;
 /** Apple's systems refuse certificates that are valid for more than 825 days. */
@@ -22,6 +21,8 @@ export async function ownCertificate(folder: string, hosts: readonly string[]): 
   if (present !== undefined && validTo(present) - now > RENEW_MS) return present;
   // Clocks differ, so the certificate is valid from yesterday.
   const validity = { validFrom: new Date(now - DAY_MS), validTo: new Date(now + VALID_MS) };
+  // Most starts find a certificate, and need not load its libraries.
+  const { createSelfSigned } = await import('./self-signed.ts');
   const { cert, key } = createSelfSigned({ hosts, ...validity });
   replaceFileSync(paths.keyFile, key);
   replaceFileSync(paths.certFile, cert);

@@ -1,4 +1,6 @@
-import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto';
+import { AsnConvert, OctetString } from '@peculiar/asn1-schema';
+import * as x509 from '@peculiar/asn1-x509';
 import { parseIp } from '../../net/address.ts';
 import type { Certificate } from '../../net/tls/certificate.ts';
 
@@ -9,93 +11,63 @@ export interface SelfSignedOptions {
   readonly validTo: Date;
 }
 
-/**
- * Creates a certificate that no authority vouches for, with a new P-256 key. Node can sign but not build certificates, and this one
- * has a fixed form (RFC 5280), so a few lines of DER are enough.
- */
+const COMMON_NAME = '2.5.4.3';
+const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
+
+/** Creates a certificate (RFC 5280) that no authority vouches for, with a new P-256 key. */
 export function createSelfSigned({ hosts, validFrom, validTo }: SelfSignedOptions): Certificate {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const name = sequence(set(sequence(COMMON_NAME, der(UTF8_STRING, Buffer.from(hosts[0])))));
-  const content = sequence(
-    der(0xa0, der(INTEGER, Buffer.of(2))),
-    der(INTEGER, serialNumber()),
-    ECDSA_WITH_SHA256,
-    name,
-    sequence(time(validFrom), time(validTo)),
-    name,
-    publicKey.export({ type: 'spki', format: 'der' }),
-    der(
-      0xa3,
-      sequence(
-        extension(BASIC_CONSTRAINTS, sequence()),
-        extension(EXTENDED_KEY_USAGE, sequence(SERVER_AUTH)),
-        extension(SUBJECT_ALT_NAME, sequence(...hosts.map(altName))),
-      ),
-    ),
-  );
-  const signature = Buffer.concat([Buffer.of(0), sign('sha256', content, privateKey)]);
-  const certificate = sequence(content, ECDSA_WITH_SHA256, der(BIT_STRING, signature));
-  const lines = certificate.toString('base64').match(/.{1,64}/g)!;
+  const keyInfo = publicKey.export({ type: 'spki', format: 'der' });
+  const algorithm = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 });
+  const name = nameOf(hosts[0]);
+  const content = new x509.TBSCertificate({
+    version: x509.Version.v3,
+    serialNumber: serialNumber(),
+    signature: algorithm,
+    issuer: name,
+    validity: new x509.Validity({ notBefore: validFrom, notAfter: validTo }),
+    subject: name,
+    subjectPublicKeyInfo: AsnConvert.parse(keyInfo, x509.SubjectPublicKeyInfo),
+    extensions: new x509.Extensions([
+      extension(x509.id_ce_basicConstraints, new x509.BasicConstraints()),
+      extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth])),
+      extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(hosts.map(altName))),
+    ]),
+  });
+  const signature = sign('sha256', encoded(content), privateKey);
+  const certificate = new x509.Certificate({
+    tbsCertificate: content,
+    signatureAlgorithm: algorithm,
+    signatureValue: Uint8Array.from(signature).buffer,
+  });
   return {
-    cert: ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n'),
+    cert: new X509Certificate(encoded(certificate)).toString(),
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }),
   };
 }
 
-const INTEGER = 0x02;
-const BIT_STRING = 0x03;
-const OCTET_STRING = 0x04;
-const UTF8_STRING = 0x0c;
-const GENERALIZED_TIME = 0x18;
-const UTC_TIME = 0x17;
-/** RFC 5280 §4.1.2.5: dates from this year on use GeneralizedTime. */
-const FIRST_GENERALIZED_YEAR = 2050;
-/** Context-specific tags of a GeneralName. */
-const DNS_NAME = 0x82;
-const IP_ADDRESS = 0x87;
-
-const COMMON_NAME = Buffer.from('0603550403', 'hex');
-const ECDSA_WITH_SHA256 = Buffer.from('300a06082a8648ce3d040302', 'hex');
-const BASIC_CONSTRAINTS = Buffer.from('0603551d13', 'hex');
-const EXTENDED_KEY_USAGE = Buffer.from('0603551d25', 'hex');
-const SUBJECT_ALT_NAME = Buffer.from('0603551d11', 'hex');
-const SERVER_AUTH = Buffer.from('06082b06010505070301', 'hex');
-
-/** Encodes a value as tag, length and content (X.690 §8.1). */
-function der(tag: number, content: Uint8Array): Buffer {
-  const { length } = content;
-  const size = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.of(tag, ...size), content]);
+function encoded(value: object): Buffer {
+  return Buffer.from(AsnConvert.serialize(value));
 }
 
-function sequence(...parts: readonly Uint8Array[]): Buffer {
-  return der(0x30, Buffer.concat(parts));
+function nameOf(host: string): x509.Name {
+  const value = new x509.AttributeValue({ utf8String: host });
+  const commonName = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value });
+  return new x509.Name([new x509.RelativeDistinguishedName([commonName])]);
 }
 
-function set(...parts: readonly Uint8Array[]): Buffer {
-  return der(0x31, Buffer.concat(parts));
+function extension(id: string, value: object): x509.Extension {
+  return new x509.Extension({ extnID: id, extnValue: new OctetString(AsnConvert.serialize(value)) });
 }
 
-function extension(id: Uint8Array, value: Uint8Array): Buffer {
-  return sequence(id, der(OCTET_STRING, value));
-}
-
-function altName(host: string): Buffer {
-  const address = parseIp(host);
-  return address === undefined ? der(DNS_NAME, Buffer.from(host, 'latin1')) : der(IP_ADDRESS, address);
-}
-
-function time(date: Date): Buffer {
-  const text = date.toISOString().replace(/[-:T]|\.\d+/g, '');
-  return date.getUTCFullYear() >= FIRST_GENERALIZED_YEAR
-    ? der(GENERALIZED_TIME, Buffer.from(text))
-    : der(UTC_TIME, Buffer.from(text.slice(2)));
+function altName(host: string): x509.GeneralName {
+  return new x509.GeneralName(parseIp(host) === undefined ? { dNSName: host } : { iPAddress: host });
 }
 
 /** Browsers refuse two certificates of one issuer with the same number. */
-function serialNumber(): Buffer {
-  const number = randomBytes(16);
+function serialNumber(): ArrayBuffer {
+  const number = Uint8Array.from(randomBytes(16));
   // The number must be positive and have no leading zeros.
   number[0] = (number[0] & 0x7f) | 0x40;
-  return number;
+  return number.buffer;
 }

@@ -14,25 +14,7 @@ export const typedUrls: Target = {
   name: 'typed-urls',
   covers: ['peer/urls/typed-url.ts', 'peer/base/typed-digest.ts', 'peer/urls/digests/list-formats.ts'],
   refusals: [UrlError],
-  tokens: [
-    '/',
-    '..',
-    '%2e',
-    '%2f',
-    '%5c',
-    '%00',
-    '%ff',
-    '?',
-    '#',
-    '\n',
-    ' *',
-    'SHA256 (',
-    ') = ',
-    ':',
-    ',',
-    '    ',
-    '{"a":',
-  ],
+  tokens: ['/', '..', '%2e', '%2f', '%5c', '%00', '%ff', '?', '#', '\n', ' *', 'SHA256 (', ') = ', ':', '\0'],
   sample(random) {
     const digest = Buffer.from(exactBytes(random, 32));
     const hex = digest.toString('hex');
@@ -41,16 +23,6 @@ export const typedUrls: Target = {
       `${hex}  ${name}`,
       `SHA256 (files/${name}) = ${digest.toString('base64')}`,
       `sha256-${digest.toString('base64')}`,
-      `${name} sha256:${hex}`,
-      `Checksums-Sha256:\n ${hex} 12 ${name}`,
-      `Algorithm : SHA256\nHash : ${hex}\nPath : ${name}`,
-      `SHA256 hash of ${name}:\n${hex}`,
-      `${name}: ${hex
-        .toUpperCase()
-        .replaceAll(/(.{16})/g, '$1\n')
-        .replaceAll(/\w{8}/g, ' $&')}`,
-      `"SHA256","${hex}","${name}"`,
-      JSON.stringify([{ name, digests: { sha256: hex } }]),
     ]);
     return Buffer.from(
       `https://example.org/files/${encodeURIComponent(name)}${random.pick(['', '?download=true'])}\n${list}`,

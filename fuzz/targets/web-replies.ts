@@ -74,7 +74,7 @@ export const webReplies: Target = {
     const start = await reply.start();
     assert.ok(start.length <= START_BYTES);
     isPage(start, headers['content-type'] ?? '');
-    assert.doesNotMatch(serverMessage(ADDRESS, { headers, file, start, shouldBeTorrent: false }) ?? '', /\p{Cc}/u);
+    assert.doesNotMatch(serverMessage(ADDRESS, start), /\p{Cc}/u);
   },
 };
 

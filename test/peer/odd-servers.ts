@@ -150,6 +150,7 @@ export const ODD_SERVERS = {
     answer: (_, response) => sendText(response, `${LONG_CSV}`),
     path: 'export.php',
     file: LONG_CSV,
+    refusal: { message: /sends a web page/, reference: 'other text of the type `text/html`' },
   },
   'sends short JSON from an API': {
     answer: (_, response) => sendText(response, '{"version":"1.2"}', 'application/json'),
@@ -166,7 +167,6 @@ export const ODD_SERVERS = {
     answer: (_, response) => sendText(response, 'All is well', 'text/plain'),
     path: 'latest',
     file: Buffer.from('All is well'),
-    refusal: { message: /the server says "All is well"/, reference: 'a message, such as' },
   },
 
   'stores gzip, and the digest is of that': {

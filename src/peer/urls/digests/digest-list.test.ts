@@ -15,7 +15,7 @@ const GROUPS = UPPER.match(/.{8}/g);
 const find = (text, called = 'SUMS', saveAs = undefined) =>
   new DigestList(text, called).digestOf(['v2', 'my file.iso'], saveAs);
 
-test('reads the lists of the usual programs and projects', () => {
+test('reads the lists of sha256sum and BSD', () => {
   for (const text of [
     `${B}  other\n${A}  my file.iso\n`,
     `${B} *other\r\n${UPPER} *./my file.iso\r\n`,
@@ -25,41 +25,10 @@ test('reads the lists of the usual programs and projects', () => {
     `SHA2-256(my file.iso)= ${A}`,
     `SHA256 (other) = ${B}\nSHA256 (my file.iso) = ${BASE64}`,
     `MD5 (my file.iso) = ${MD5}\nSHA3-256 (my file.iso) = ${B}\nSHA256 (my file.iso) = ${A}`,
-    `# BLAKE2S HASH\n${B}  my file.iso\n# SHA256 HASH\n${A}  my file.iso`,
-    `Checksums-Sha256:\n ${B} 1 other\n ${A}     3000 my file.iso\nFiles:\n ${MD5} 3000 my file.iso`,
-    `Algorithm Hash Path\nSHA256    ${A}    C:\\images\\my file.iso`,
-    `\r\nAlgorithm : SHA256\r\nHash      : ${B}\r\nPath      : D:\\other\r\n\r\nAlgorithm : SHA256\r\nHash      : ${UPPER}\r\nPath      : D:\\my file.iso`,
-    `"Algorithm","Hash","Path"\n"SHA256","${B}","C:\\other"\n"SHA256","${UPPER}","C:\\my file.iso"`,
-    `SHA256 hash of other:\n${B}\nSHA256 hash of my file.iso:\n${A}\nCertUtil: -hashfile command completed successfully.`,
-    `SHA256 hash of file my file.iso:\n${A.match(/../g).join(' ')}`,
-    `other: ${B}\nmy file.iso: ${GROUPS.slice(0, 6).join(' ')}\n             ${GROUPS.slice(6).join(' ')}`,
-    `other: ${B}\nmy file.iso:\n${GROUPS.join(' ')}`,
-    `my file.iso:    MD5 = ${MD5.toUpperCase().match(/../g).join(' ')}\nmy file.iso: SHA256 = ${GROUPS.join(' ')}`,
-    `other ${B}\nmy file.iso sha256:${A}`,
-    `other: ${B}\nmy file.iso: ${A}`,
-    `other SHA256 ${B}\nmy file.iso SHA256 ${A}`,
-    `name;size;md5;sha256\nother;1;${MD5};${B}\nmy file.iso;3;${MD5};${A}`,
-    `| file | SHA-256 |\n|---|---|\n| other | ${B} |\n| \`my file.iso\` | \`${A}\` |`,
-    JSON.stringify({ 'other.iso': B, 'my file.iso': A }),
-    JSON.stringify([
-      { filename: 'other', sha256: B },
-      { filename: 'my file.iso', digests: { blake2b: B, sha256: A } },
-    ]),
-    JSON.stringify({
-      assets: [
-        { name: 'other', digest: `sha256:${B}` },
-        { name: 'my file.iso', digest: `sha256:${A}` },
-      ],
-    }),
-    `version https://git-lfs.github.com/spec/v1\noid sha256:${A}\nsize 3`,
+    `${B} other\n${A} my file.iso`,
     `${B}  v1/my file.iso\n${A}  v2/my file.iso`,
     `${A}  -`,
-    `Package: a\nFilename: pool/other\nSHA256: ${B}\n\nPackage: b\nFilename: pool/my file.iso\nMD5sum: ${MD5}\nSHA256: ${A}`,
-    `${B}  other\0${A} Umy file.iso\0`,
-    GROUPS.join(' '),
-    JSON.stringify([{ oid: '1'.repeat(40), lfs: { oid: A }, xetHash: B, path: 'my file.iso' }]),
-    `BLAKE2b:\n${B}  my file.iso\nAnd now SHA-256\n${A}  my file.iso`,
-    `other.iso:\n  sha256: ${B}\nmy file.iso:\n  sha256: ${A}`,
+    `${B}  other\0${A}  my file.iso\0`,
     `SHA256: ${A}`,
     `sha256-${BASE64}`,
     A,
@@ -81,11 +50,21 @@ test('guesses no line of a list', () => {
   assert.throws(() => find(`${A}  other`), { code: 'BAD_DIGEST', message: /no line for "my file.iso"/ });
   assert.throws(() => find(`${A}  2024 my file.iso\n${B}  not my file.iso`), { message: /no line/ });
   assert.throws(() => find(`${A}  x/my file.iso\n${B}  y/my file.iso`), { message: /several digests/ });
-  for (const text of [`other.iso:\n  sha256: ${A}`, JSON.stringify({ download_url: 'https://a/other', sha256: A })]) {
-    assert.throws(() => find(text), { message: /no line/ });
+  assert.throws(() => find(`${B}  my file.iso\n${A}  my file.iso`), { message: /several digests/ });
+});
+
+test('refuses other formats, and never takes the digest of another file from them', () => {
+  for (const text of [
+    `SHA256 hash of other:\n${A}\nCertUtil: -hashfile command completed successfully.`,
+    `Algorithm : SHA256\r\nHash      : ${UPPER}\r\nPath      : D:\\other`,
+    `other.iso:\n  sha256: ${A}`,
+    `SHA256:\n ${A}     3000 v2/my file.iso\n ${B} 12345678 old/v2/my file.iso`,
+    JSON.stringify({ name: 'other', sha256: A }),
+    `${A}\n${B}`,
+    `${A.slice(1)}  my file.iso`,
+  ]) {
+    assert.throws(() => find(text), { code: 'BAD_DIGEST', message: /in the format of sha256sum or BSD; give/ }, text);
   }
-  assert.throws(() => find(`${A}\n${B}`), { message: /no line/ });
-  assert.throws(() => find(`${A.slice(1)}  my file.iso`), { message: /has no SHA-256; give a file/ });
 });
 
 test('a name may look like a part of another format', () => {

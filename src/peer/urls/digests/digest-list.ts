@@ -9,11 +9,13 @@ export const MAX_LIST_BYTES = 32 << 20;
 
 /** By the number of hexadecimal digits. */
 const ALGORITHMS: Readonly<Record<number, string>> = { 32: 'MD5', 40: 'SHA-1', 96: 'SHA-384', 128: 'SHA-512' };
-/** Their digests look like a SHA-256. */
-const LOOK_ALIKE = /^(?:sha3|sha2?-?512[-/]|blake|sm3)/i;
+/** BSD and OpenSSL call it so. The digests of some other algorithms have the same length. */
+const SHA256 = /^sha2?-?256$/i;
 const OTHER_LIST = /^(sha3[-_]?256|b3|blake\w*)sums/i;
-const NAMELESS: ReadonlySet<string> = new Set(['-', 'stdin']);
+const NAMELESS: ReadonlySet<string> = new Set(['', '-', 'stdin']);
 const NAMED_ALGORITHMS = 3;
+/** A longer word is no algorithm's name. */
+const LONGEST_ALGORITHM = 12;
 
 /** A list such as `SHA256SUMS`. All digests are in lower-case hex. */
 export class DigestList {
@@ -32,13 +34,13 @@ export class DigestList {
     const [, usual] = OTHER_LIST.exec(namesOf(called).at(-1) ?? '') ?? [];
     for (const line of parseList(text, called)) {
       const listed = { ...line, algorithm: line.algorithm ?? usual?.replace(/^b3$/i, 'BLAKE3') };
-      const digest = LOOK_ALIKE.test(listed.algorithm ?? '') ? undefined : decodeDigest(listed.value);
-      if (digest) this.#add(digest, listed.paths);
+      const digest = SHA256.test(listed.algorithm ?? 'SHA256') ? decodeDigest(listed.value) : undefined;
+      if (digest) this.#add(digest, listed.path);
       else if (others.size < NAMED_ALGORITHMS) others.add(algorithmOf(listed));
     }
     if (this.#digests.size > 0) return;
     others.delete('');
-    if (others.size === 0) throw this.#error(`has no SHA-256; ${adviceFor(text)}`);
+    if (others.size === 0) throw this.#error(`has no SHA-256 in the format of sha256sum or BSD; ${adviceFor(text)}`);
     throw this.#error(`has no SHA-256, only ${[...others].join(' and ')}; look for a list such as SHA256SUMS`);
   }
 
@@ -59,15 +61,13 @@ export class DigestList {
     throw this.#error(`has no line for ${JSON.stringify(name)}; give the digest itself`);
   }
 
-  #add(digest: string, paths: readonly string[]): void {
+  #add(digest: string, path: string): void {
     this.#digests.add(digest);
-    for (const path of paths) {
-      const name = path.slice(Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1).normalize();
-      if (path === '' || NAMELESS.has(path)) continue;
-      const lines = this.#lines.get(name) ?? new Map<string, Set<string>>();
-      lines.set(path, (lines.get(path) ?? new Set<string>()).add(digest));
-      this.#lines.set(name, lines);
-    }
+    if (NAMELESS.has(path)) return;
+    const name = path.slice(Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1).normalize();
+    const lines = this.#lines.get(name) ?? new Map<string, Set<string>>();
+    lines.set(path, (lines.get(path) ?? new Set<string>()).add(digest));
+    this.#lines.set(name, lines);
   }
 
   #bestFor(typed: readonly string[]): Set<string> | undefined {
@@ -100,14 +100,13 @@ export function algorithmWith(digits: number): string | undefined {
 function adviceFor(text: string): string {
   if (isPage(text.slice(0, START_BYTES), '')) return 'it is a web page, perhaps to log in';
   if (text.startsWith('-----BEGIN PGP SIGNATURE')) return 'it is a signature, so give the list that it signs';
-  return 'give a file as sha256sum writes it';
+  return 'give such a list, or the digest itself';
 }
 
 /** Empty if it is unknown. */
 function algorithmOf({ algorithm = '', value }: Listed): string {
-  if (LOOK_ALIKE.test(algorithm)) return algorithm.toUpperCase();
-  const named = /256/.test(algorithm) || !/^[\w-]{3,12}$/.test(algorithm) ? '' : algorithm.toUpperCase();
-  return algorithmWith(value.replace(/^[\w-]+:/, '').length) ?? named;
+  if (algorithm === '') return algorithmWith(value.length) ?? '';
+  return SHA256.test(algorithm) || algorithm.length > LONGEST_ALGORITHM ? '' : algorithm.toUpperCase();
 }
 
 function namesOf(path: string): string[] {

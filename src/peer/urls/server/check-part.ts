@@ -54,7 +54,7 @@ export async function looksOf(part: Part, begun: readonly Part[]): Promise<Looks
   const others = await Promise.all(begun.filter((each) => each !== part).map((each) => each.start()));
   const differs = others.some((other) => !start.startsWith(other.toString('latin1')));
   const isStandIn = differs && isText(start) && part.bytes <= LARGEST_PAGE_BYTES;
-  return { isWebPage: isPage(start, 'text/html'), isStandIn };
+  return { isWebPage: isPage(start, ''), isStandIn };
 }
 
 async function decoded(

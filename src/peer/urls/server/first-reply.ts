@@ -28,7 +28,7 @@ export function askForEither(session: ServerSession, name: string, scope: Scope)
       await requireFile(address, name, reply);
       return reply;
     }
-    await refuseMessage(address, reply, true);
+    await refuseMessage(address, reply);
     return await wholeOf(reply, MAX_METAINFO_BYTES, 'a torrent file', scope);
   });
 }

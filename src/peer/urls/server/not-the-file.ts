@@ -1,12 +1,13 @@
-// Without a digest, only its looks tell a login page or a refusal from the file. Both often come with status 200.
+// Login pages and refusals often come with status 200. Without a digest, only their type tells them from the file.
 
 import { dirname } from 'node:path';
 import { shownUrl } from '../../swarm/web/web-error.ts';
 import type { WebAddress } from '../typed-url.ts';
 import { UrlError } from '../url-error.ts';
+import { isCompressedName } from './encodings.ts';
 import type { Part, PartVersion } from './part.ts';
 import { type Reply, START_BYTES } from './reply.ts';
-import { isBinaryName, serverMessage } from './server-message.ts';
+import { serverMessage } from './server-message.ts';
 
 export const SENDS_PAGE = 'the server sends a web page, perhaps to log in';
 export const SENDS_TEXT = 'the server sends a text in place of the file';
@@ -25,11 +26,9 @@ export class NotTheFileError extends UrlError {
 const BENCODED = /^d[1-9]\d?:[a-z][ -~]{0,98}?(?:\d+:|[dl]\d|ll|i\d+e)/;
 const PREAMBLE = /^(?:\xef\xbb\xbf|\s|<\?xml[^>]*>|<!--.*?-->)*/s;
 const DOCUMENT = /^<(?:!doctype html|html|head|meta http-equiv)[\s>=]/i;
-const TAG =
-  /<(?:!--|\/?(?:body|title|meta|link|script|style|form|input|iframe|center|div|span|section|main|header|nav|article|table|pre|font|img|strong|ul|h[1-6]|p|a|b|br|hr)[\s/>])/i;
-/** A header of CSV may begin with such a word too. */
-const COMPLAINT =
-  /^\W*(?:(?:fatal |parse )?error|warning|access denied|forbidden|unauthori[sz]ed|invalid|please|sorry|not found)\b(?![,;\t"])/i;
+/** Files with these names are never text. */
+const BINARY_NAME =
+  /\.(?:bin|iso|img|zip|tar|t?gz|xz|bz2|zst|7z|exe|msi|dmg|deb|rpm|whl|jar|pdf|safetensors|gguf|onnx|pth?|parquet)$/i;
 const BINARY = /[^\t-\r -~\x80-\xff]/;
 
 /**
@@ -37,13 +36,23 @@ const BINARY = /[^\t-\r -~\x80-\xff]/;
  * @throws {NotTheFileError} {@link WebError}
  */
 export async function requireFile(address: WebAddress, name: string, reply: Reply): Promise<void> {
-  await refuseMessage(address, reply, false);
-  const { 'content-type': type = '', 'content-disposition': disposition = '' } = reply.headers;
   const names = [name, new URL(address.url).pathname];
-  if (names.some(isHtmlName) || /^attachment/i.test(disposition) || reply.file.sha256) return;
-  const isMisplaced = names.some(isBinaryName) && (await isCalledPage(reply));
-  if (isMisplaced || isPage(await reply.start(), type))
-    throw noDownload(address.url, SENDS_PAGE, 'the page', 'log in to your network if it asks for that, ');
+  if (names.some(isHtmlName) || isAttachment(reply) || reply.file.sha256) return;
+  if (isPage(await reply.start(), reply.headers['content-type'] ?? '')) {
+    const advice = 'log in to your network if it asks for that, check the URL and the credentials';
+    const why = (await messageIn(address, reply)) ?? SENDS_PAGE;
+    throw new NotTheFileError(address.url, why, `${advice}, or save the reply with --sha256 or --name NAME.html`);
+  }
+  const binaryName = names.find((each) => BINARY_NAME.test(each));
+  if (binaryName && (await mayBeMessage(binaryName, reply))) await refuseMessage(address, reply);
+}
+
+/** Returns whether it is a short text that a script has made. Servers state the version of a file that they store. */
+export async function mayBeMessage(name: string, reply: Reply): Promise<boolean> {
+  // Some servers state the compression of a file such as `notes.gz` as an encoding.
+  if (reply.file.encoding && isCompressedName(name)) return false;
+  const isStored = reply.file.validator !== undefined || reply.headers['last-modified'] !== undefined;
+  return !isStored && !isAttachment(reply) && (await isShortText(reply));
 }
 
 /**
@@ -63,39 +72,23 @@ export async function requireNoStandIn(address: WebAddress, version: PartVersion
   throw new NotTheFileError(address.url, SENDS_TEXT, advice);
 }
 
-/** @throws as `requireFile` */
-export async function refuseMessage(address: WebAddress, reply: Reply, shouldBeTorrent: boolean): Promise<void> {
-  if ((reply.file.size ?? 0) >= START_BYTES) return;
-  const start = await reply.start();
-  if (isPage(start, '') || isBencoded(start)) return;
-  const message = serverMessage(address, { headers: reply.headers, file: reply.file, start, shouldBeTorrent });
-  if (message !== undefined) throw noDownload(address.url, message, 'this reply');
+/** Refuses a short text where a torrent or another binary file belongs. @throws as `requireFile` */
+export async function refuseMessage(address: WebAddress, reply: Reply): Promise<void> {
+  const message = await messageIn(address, reply);
+  if (message === undefined) return;
+  throw new NotTheFileError(
+    address.url,
+    message,
+    'check the URL and the credentials, or give --sha256 to save this reply',
+  );
 }
 
 /**
- * Scripts send their data as `text/html` unless they are told otherwise, so the type alone shows nothing.
+ * Scripts send even binary data as `text/html` unless they are told otherwise, and a page may come with any type.
  * @param start one character for each byte
  */
 export function isPage(start: string, type: string): boolean {
-  const markup = start.replace(PREAMBLE, '');
-  if (!/^text\/html/i.test(type)) return DOCUMENT.test(markup);
-  if (!isText(start)) return DOCUMENT.test(markup);
-  const [firstLine] = markup.split('\n');
-  const hasDocument = /<(?:!doctype html|html|head|body)[\s>]/i.test(start);
-  return (
-    hasDocument || TAG.test(firstLine) || COMPLAINT.test(firstLine) || (markup === '' && start.length === START_BYTES)
-  );
-}
-
-/** Returns whether it is text with the type of a page. */
-export async function isCalledPage(reply: Reply): Promise<boolean> {
-  return (
-    /^text\/html/i.test(reply.headers['content-type'] ?? '') && reply.file.size !== 0 && isText(await reply.start())
-  );
-}
-
-export function isHtmlName(name: string): boolean {
-  return /\.x?html?$/i.test(name);
+  return (/^text\/html/i.test(type) && isText(start)) || DOCUMENT.test(start.replace(PREAMBLE, ''));
 }
 
 export function isText(start: string): boolean {
@@ -106,6 +99,23 @@ export function isBencoded(start: string): boolean {
   return BENCODED.test(start);
 }
 
-function noDownload(url: string, why: string, what: string, first = ''): UrlError {
-  return new NotTheFileError(url, why, `${first}check the URL and the credentials, or give --sha256 to save ${what}`);
+/** Quotes a reply that is short enough, unless it is a whole page or is a torrent. */
+async function messageIn(address: WebAddress, reply: Reply): Promise<string | undefined> {
+  if (!(await isShortText(reply))) return undefined;
+  const start = await reply.start();
+  return isPage(start, '') || isBencoded(start) ? undefined : serverMessage(address, start);
+}
+
+async function isShortText(reply: Reply): Promise<boolean> {
+  if ((reply.file.size ?? 0) >= START_BYTES) return false;
+  const start = await reply.start();
+  return start.length < START_BYTES && isText(start);
+}
+
+function isAttachment({ headers }: Reply): boolean {
+  return /^attachment/i.test(headers['content-disposition'] ?? '');
+}
+
+function isHtmlName(name: string): boolean {
+  return /\.x?html?$/i.test(name);
 }

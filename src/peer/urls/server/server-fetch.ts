@@ -9,8 +9,7 @@ import { BestSoFar } from './best-so-far.ts';
 import { type CheckedPart, checkPart, type Looks, looksOf } from './check-part.ts';
 import { isDecodedByServer } from './encodings.ts';
 import {
-  isCalledPage,
-  isHtmlName,
+  mayBeMessage,
   NotTheFileError,
   requireFile,
   requireNoStandIn,
@@ -204,8 +203,8 @@ export class ServerFetch {
       if (reply.range && reply.range.end !== version.size && !canResume(version)) {
         throw new WebError('NO_FILE', 'it sends only parts, and nothing shows that they fit together; give --sha256');
       }
-      if (!isHtmlName(name) && (await isCalledPage(reply))) {
-        options.progress.note('the server calls it a web page, so check that it is the file');
+      if (await mayBeMessage(name, reply)) {
+        options.progress.note('the server sends only a short text, so check that it is no error message');
       }
       if (reply.hasNoEnd && version.size === undefined) {
         options.progress.note('the server states no length, so a cut would go unnoticed; give --sha256 to be sure');

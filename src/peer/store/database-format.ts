@@ -48,7 +48,7 @@ export type FileTable = (typeof FILE_TABLES)[number];
  *   mark files that it may only complete (`MadeRecord`).
  * - APPLIED: how much of which manifest the files of a download have got (`Applied`). See also `appliedHash`.
  * - ENTRY: the items of the user's list (`entry-table.ts`).
- * - JOB: what releases up to 0.5.0 had instead. It is empty once `compat/former-jobs.ts` has run.
+ * - JOB: what releases up to 0.5.0 had instead. It is empty once `migrations/former-jobs.ts` has run.
  * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's
  *   torrent.
  */

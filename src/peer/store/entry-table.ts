@@ -104,7 +104,7 @@ export class EntryTable {
   }
 }
 
-/** A row of JOB. `compat/former-jobs.ts` describes the kinds. */
+/** A row of JOB. `migrations/former-jobs.ts` describes the kinds. */
 export interface FormerJob {
   readonly kind: 'content' | 'policy' | 'update' | 'request' | 'awaited' | 'delivery' | 'url';
   readonly id: string;

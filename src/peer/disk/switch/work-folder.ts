@@ -12,7 +12,7 @@ import {
   deleteStandIn,
   dissolveStandIn,
   hiddenRealFolder,
-} from '../work-folders/compat/unfinished-switch.ts';
+} from '../work-folders/migrations/unfinished-switch.ts';
 import { look, RealTree, type SwitchCalls, syncEntries } from '../work-folders/entries.ts';
 import { deleteTree, dissolveTree, knownEntries, type Marks, type Stranger } from '../work-folders/hidden-tree.ts';
 import { type KeptFile, KeptFiles } from '../work-folders/kept-files.ts';

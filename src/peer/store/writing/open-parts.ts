@@ -12,7 +12,7 @@ import type { StateTable } from '../../disk/state-table.ts';
 import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
-import { noteFormerFiles } from '../compat/former-files.ts';
+import { noteFormerFiles } from '../migrations/former-files.ts';
 import { infoSavedAs } from '../content-info.ts';
 import type { PeerDatabase, Saved } from '../database.ts';
 import { earlierVersions } from '../earlier-version.ts';

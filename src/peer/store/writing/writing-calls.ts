@@ -26,9 +26,9 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
   const database = PeerDatabase.open(join(dataFolder, PEER_FILE), scope.clock, isTemporary);
   scope.defer(() => database.close());
   if (readdirSync(dataFolder).some((name) => /^(contents\.json|following\.json|updates|followed)$/.test(name))) {
-    (await import('../compat/json-jobs.ts')).importJobs(database, dataFolder);
+    (await import('../migrations/json-jobs.ts')).importJobs(database, dataFolder);
   }
-  if (database.entries.hasFormerJobs()) (await import('../compat/former-jobs.ts')).convertFormerJobs(database);
+  if (database.entries.hasFormerJobs()) (await import('../migrations/former-jobs.ts')).convertFormerJobs(database);
   const write = (isDurable: boolean, change: () => void) => (isDurable ? change() : database.withoutSyncs(change));
   let contents: OpenContents | undefined;
   // Half of this thread's code, which a peer without contents does not need.

@@ -91,7 +91,10 @@ export async function openPeer(options: PeerOptions = {}): Promise<PeerControl> 
   return await guarded(() => loadAndOpenPeer(options));
 }
 
-/** Connects to the peer that `swarmkeeper peer` runs for this user on this machine. Rejects with NO_PEER if there is none. */
+/**
+ * Connects to the peer that `swarmkeeper peer` runs for this user on this machine. Rejects with NO_PEER if there is none,
+ * and with OTHER_RELEASE if its release differs from the library's.
+ */
 export async function connectPeer(options: ConnectOptions = {}): Promise<RunningPeer> {
   return await guarded(async () => {
     const client = await import('./api/peer/client/find-peer.ts');

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { defineConfig } from 'vite';
+import { programVersion } from '../src/runtime/program-version.ts';
 import { guardThreadPool } from '../src/runtime/threads/pool-guard.ts';
 import { firstLoadBudget } from './build/first-load-budget.ts';
 import { precompressed } from './build/precompressed.ts';
@@ -17,6 +18,7 @@ guardThreadPool();
 
 export default defineConfig({
   root: import.meta.dirname,
+  define: { PAGES_RELEASE: JSON.stringify(programVersion()) },
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   plugins: [firstLoadBudget(FIRST_LOAD_BYTES), precompressed(), swapIn(UNDER_WAY, OUT)],
   build: {

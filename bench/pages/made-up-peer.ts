@@ -18,6 +18,7 @@ import {
   PIECE_HERE,
 } from '../../src/api/peer/peer-schemas.ts';
 import { changedRuns } from '../../src/api/peer/piece-map.ts';
+import { programVersion } from '../../src/runtime/program-version.ts';
 
 export interface MadeUpPeerOptions {
   readonly downloads: number;
@@ -124,7 +125,9 @@ const STATUS: PeerStatus = {
   freeBytes: 1e12,
   shareFolder: null,
   browseFolder: null,
+  release: programVersion(),
   clusterNotice: null,
+  networkNotice: null,
   reach: 'network',
   uploads: '/uploads',
   rates: { upload: null, download: null },
@@ -132,6 +135,7 @@ const STATUS: PeerStatus = {
 
 function download(number: number, size: number): PeerContentView {
   return {
+    id: randomBytes(20).toString('hex'),
     sha1: randomBytes(20).toString('hex'),
     name: `A film that somebody made, part ${number + 1}.mkv`,
     size,

@@ -1,66 +1,94 @@
-// An upgrade replaces the commands, but not the peer that runs.
+// An upgrade replaces the commands and the pages, but not the peer that runs.
 
 import assert from 'node:assert/strict';
+import { cp, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { connectPeer } from '../../src/index.ts';
-import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { browserMissing, TestBrowser } from '../browser/browser.ts';
+import { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import { Stage } from '../peer/stage.ts';
 import { mixedPeers } from './mixed-peers.ts';
-import { releaseOf, releasesFrom } from './releases.ts';
+import { LAST_RELEASE, programOf, releasesFrom } from './releases.ts';
 
-const RESTART = /restart it: run `swarmkeeper stop --data /;
+const RESTART = /restart your peer: .* Run `swarmkeeper stop --data .*`swarmkeeper peer --background --data /;
 
-async function besideOldPeer(peers) {
+test('commands and the library say to restart a peer of the last release, and change nothing', async (t) => {
+  await using peers = await mixedPeers(t, LAST_RELEASE);
+  const { stage } = peers;
+  const exam = stage.path('exam');
+  await stage.write('exam', 1_000);
+  await writeFile(stage.path('key'), '7'.repeat(64), { mode: 0o600 });
   await peers.peer('old');
+  assert.equal((await peers.run('old', 'share', exam, '--background').ended()).code, 0);
   peers.upgrade();
-  await peers.stage.write('exam', 1_000);
-  return (...args) => peers.run('old', ...args, '--background').ended();
-}
 
-test('a command that needs a newer peer says to restart it, and changes nothing', async (t) => {
-  await using peers = await mixedPeers(t, releaseOf('0.4.0'));
-  const run = await besideOldPeer(peers);
-  const exam = peers.stage.path('exam');
-  const out = ['-o', peers.stage.path('old-in')];
-  for (const args of [
-    ['share', exam, '--to', 'room', '--update'],
-    ['send', exam, '--to', 'room', '--keep-edits'],
-    ['get', 'http://127.0.0.1:1/file', '--sha256', '0'.repeat(64), ...out],
+  for (const start of [
+    () => peers.run('old', 'send', exam, '--to', 'room', '--background'),
+    () => peers.run('old', 'get', '7'.repeat(40), '-o', stage.path('old-in'), '--background'),
+    () => peers.control('old', 'peer', '--background'),
+    () => peers.control('old', 'remove', 'exam'),
+    () => peers.control('old', 'key', stage.path('key')),
+    () => peers.control('old', 'list'),
+    () => peers.control('old', 'status', '--peer-only'),
   ]) {
-    const { code, stderr } = await run(...args);
-    assert.equal(code, 1);
-    assert.match(stderr, /still runs release 0\.4\.0, which lacks --/);
+    const { code, stderr } = await start().ended();
+    assert.equal(code, 1, stderr);
     assert.match(stderr, RESTART);
+    assert.ok(stderr.includes(`it runs release ${LAST_RELEASE.version}`), stderr);
   }
-  await using library = await connectPeer({ data: peers.stage.path('old') });
-  await assert.rejects(library.send(exam, ['room'], { keepEdits: true }), /does not know "keepEdits"; restart it/);
-  assert.deepEqual(await library.list(), []);
+  await assert.rejects(connectPeer({ data: stage.path('old') }), { code: 'OTHER_RELEASE', message: RESTART });
+
+  assert.equal((await peers.control('old', 'stop').ended()).code, 0);
+  await peers.peer('old');
+  const listed = await peers.list('old');
+  assert.deepEqual(
+    listed.map(({ name, isPrivate }) => ({ name, isPrivate })),
+    [{ name: 'exam', isPrivate: false }],
+  );
+  assert.match((await peers.control('old', 'key').ended()).stdout, /No key is saved/);
 });
 
-for (const release of releasesFrom('0.5.0')) {
-  test(`a peer of ${release.version} still does what it can, and commands say to restart it`, async (t) => {
+// The background peer came with 0.3.0.
+for (const release of releasesFrom('0.3.0')) {
+  test(`\`stop\` ends a peer of ${release.version}`, async (t) => {
     await using peers = await mixedPeers(t, release);
-    const run = await besideOldPeer(peers);
-    const sent = await run('send', peers.stage.path('exam'), '--to', 'room', '--keep-edits');
-    const sha1 = '7'.repeat(40);
-    const added = await run('get', sha1, '--follow', '-o', peers.stage.path('old-in'));
-    const listed = await peers.control('old', 'list').ended();
-    assert.match(listed.stdout, /exam.*\n.*7777777/);
-    const removed = await peers.control('old', 'remove', 'exam', sha1).ended();
-    for (const { code, stderr } of [sent, added, removed]) {
-      assert.equal(code, 0, stderr);
-      assert.ok(stderr.includes(`still runs release ${release.version}; `), stderr);
-      assert.match(stderr, RESTART);
-    }
-  });
-
-  test(`a program hears from a peer of ${release.version} that its delivery is complete`, async (t) => {
-    await using peers = await mixedPeers(t, release);
-    await Promise.all([peers.peer('old'), peers.peer('new', '--label', 'room'), peers.stage.write('exam', 1_000)]);
-    await using sender = await connectPeer({ data: peers.stage.path('old') });
-    const sent = await sender.send(peers.stage.path('exam'), ['room']);
-    const completed = sent.completed({ signal: t.signal });
-    await waitFor('the question', async () => (await sent.machines())[0].state === 'asked');
-    await peers.control('new', 'accept', '--all').ended();
-    assert.partialDeepStrictEqual(await completed, [{ state: 'done' }]);
+    const peer = await peers.peer('old');
+    peers.upgrade();
+    assert.match((await peers.control('old', 'list').ended()).stderr, RESTART);
+    const { code, stdout, stderr } = await peers.control('old', 'stop').ended();
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, /Your peer has ended/);
+    assert.equal((await peer.ended()).code, 0);
   });
 }
+
+test('new pages say to restart a peer of the last release', { skip: browserMissing }, async (t) => {
+  const stage = await Stage.open(t);
+  const installed = stage.path('installed');
+  await cp(join(await programOf(LAST_RELEASE), '../..'), installed, {
+    recursive: true,
+    filter: (path) => !path.endsWith('node_modules'),
+  });
+  const pages = join(installed, 'dist/web');
+  await rm(pages, { recursive: true, force: true });
+  await cp(join(import.meta.dirname, '../../dist/web'), pages, { recursive: true });
+  const args = [
+    'peer',
+    '--api-port',
+    '0',
+    '--data',
+    stage.path('data'),
+    '--downloads',
+    stage.path('in'),
+    ...stage.args,
+  ];
+  await using peer = new SwarmkeeperProcess(args, { program: join(installed, 'bin/swarmkeeper') });
+  const { url } = await peer.printed('it listens', ({ event }) => event === 'listening');
+
+  await using browser = await TestBrowser.start();
+  await browser.visit(String(url), {}, async (page) => {
+    await page.getByText('Restart your peer').waitFor();
+    assert.equal(await page.getByRole('link', { name: 'Share' }).count(), 0);
+  });
+});

@@ -114,7 +114,7 @@ const WebSchema = z
 
 export const PeerContentSchema = z
   .object({
-    id: Sha1Schema.optional().meta({
+    id: Sha1Schema.meta({
       description:
         'Names the file or folder through all its versions, until it is removed. Routes take it in place of a sha1',
     }),
@@ -154,7 +154,7 @@ export const PeerContentSchema = z
     added: z
       .number()
       .nullable()
-      .meta({ description: 'When it was added, Unix time in milliseconds; null if an earlier release added it' }),
+      .meta({ description: 'When it was added, Unix time in milliseconds; null if that is not recorded' }),
     bytesDone: bytes.meta({ description: 'Bytes downloaded and verified' }),
     bytesLeft: bytes.nullable().meta({
       description: 'Missing bytes of the files that the user wants; null until the metadata is known',

@@ -127,7 +127,7 @@ export const ShareSchema = z
     skipped: count.meta({
       description: 'Files and folders that are not shared because a torrent cannot contain their names',
     }),
-    leftOut: z.array(LeftOutGroupSchema).optional().meta({ description: 'Everything that is not shared, by reason' }),
+    leftOut: z.array(LeftOutGroupSchema).meta({ description: 'Everything that is not shared, by reason' }),
     secrets: z.array(z.string()).optional().meta({
       description: 'The first 1,000 well-known secrets that it makes public, such as `.env`. Known before the hashing',
     }),
@@ -141,7 +141,6 @@ export const ShareDetailsSchema = ShareSchema.extend({
   skippedNames: z.array(z.string()).meta({ description: 'The files and folders that `skipped` counts' }),
   leftOutEntries: z
     .array(z.object({ path: z.string(), reason: leftOutReason }))
-    .optional()
     .meta({ description: 'Each path that `leftOut` counts. A folder stands for everything in it' }),
 }).meta({ id: 'ShareDetails' });
 

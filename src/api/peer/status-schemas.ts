@@ -42,6 +42,7 @@ export const KeyChangeSchema = z.strictObject({
 
 export const PeerStatusSchema = z
   .object({
+    release: z.string().meta({ description: 'The version of the running program' }),
     machine: z
       .object({
         name: z.string(),
@@ -50,7 +51,7 @@ export const PeerStatusSchema = z
       })
       .optional()
       .meta({ description: 'How other machines address this one; missing if it receives no offers' }),
-    settings: SettingsSchema.optional().meta({ description: 'Missing if `machine` is, and up to release 0.5.0' }),
+    settings: SettingsSchema.optional().meta({ description: 'Missing if `machine` is' }),
     port: z.int().meta({ description: 'TCP port on which other peers can connect' }),
     tracker: z
       .string()
@@ -60,7 +61,7 @@ export const PeerStatusSchema = z
       description:
         'Says that this peer uses another cluster than its own or, without a tracker, why it ignores one that answers',
     }),
-    networkNotice: z.string().nullable().optional().meta({
+    networkNotice: z.string().nullable().meta({
       description: 'Says what keeps this machine from using multicast DNS, and how to repair it',
     }),
     reach: z.enum(['network', 'unlisted', 'machine']).meta({

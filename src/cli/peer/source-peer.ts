@@ -24,7 +24,7 @@ export type SourcePeer = EitherPeer & {
   /** See `SendOptions` of the peer. Only the running peer has earlier deliveries. */
   readonly keepOthers?: boolean;
   /** See `ShareOptions` of the peer. */
-  readonly willOffer: boolean | undefined;
+  readonly willOffer: boolean;
   /** See `ShareOptions` of the peer. A command with its own peer has `Retry` for that. */
   readonly leaveOutChanging?: boolean;
   /** The targets of `--to` that a delivery can reach. */
@@ -47,29 +47,18 @@ export async function withSourcePeer(
   const { signal } = stop;
   void signalled.then(() => stop.abort());
   const { to: named = [] } = options;
+  const willOffer = named.length > 0;
   if (options.background) {
     const { withoutOwnMachine } = await import('./send/own-machine.ts');
     const { withBackgroundPeer } = await import('./running/background-peer.ts');
     const { warningOfReplaced } = await import('./send/replaced-deliveries.ts');
     return await withBackgroundPeer(
-      { ...options, signal, verb: command.name() },
+      { ...options, signal },
       peerSettings(command, key, 'given'),
-      async (peer, view, port, abilities) => {
-        const { keepOthers, ownTargets } = abilities;
-        const willOffer = abilities.willOffer ? named.length > 0 : undefined;
-        const own = ownTargets && named.length > 0 ? await peer.ownTargets(named) : [];
-        const leaveOutChanging = abilities.leaveOutChanging && named.length > 0;
-        const source = {
-          isOwn: false,
-          peer,
-          port,
-          keepOthers,
-          willOffer,
-          leaveOutChanging,
-          view,
-          signal,
-          signalled,
-        } as const;
+      async (peer, view, port) => {
+        const own = willOffer ? await peer.ownTargets(named) : [];
+        const delivering = { keepOthers: true, willOffer, leaveOutChanging: willOffer };
+        const source = { isOwn: false, peer, port, ...delivering, view, signal, signalled } as const;
         await withoutOwnMachine(named, own, (to) => warningOfReplaced(peer, view, to, () => work({ ...source, to })));
       },
     );
@@ -77,7 +66,7 @@ export async function withSourcePeer(
   const { withPeer } = await import('./with-peer.ts');
   // Torrents are created anew each time, so the peer keeps nothing about them.
   await withPeer(options, { command: command.name(), keeps: 'nothing', downloads: '.', key }, (peer, view) =>
-    work({ isOwn: true, peer, port: peer.port, willOffer: named.length > 0, to: named, view, signal, signalled }),
+    work({ isOwn: true, peer, port: peer.port, willOffer, to: named, view, signal, signalled }),
   );
 }
 

@@ -2,13 +2,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Argument, Command, InvalidArgumentError } from '@commander-js/extra-typings';
+import { findPeerNote } from '../../api/peer/client/find-peer.ts';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { removeFile } from '../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import { CommandError, EXIT_FAILED } from '../command-error.ts';
 import { folderList, machineNames } from '../options/option-values.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
-import { describeRunningPeer, identityLines, type PeerDescription } from '../peer/running/peer-description.ts';
+import { describePeer, identityLines, type PeerDescription } from '../peer/running/peer-description.ts';
 import { managerOf } from '../processes/service-managers/manager-of.ts';
 import { MARK, type ServiceManager, type ServiceState } from '../processes/service-managers/service-manager.ts';
 import { printJson, printLine, printLines } from '../terminal/output.ts';
@@ -130,9 +131,10 @@ async function stateOf(manager: ServiceManager, which: WhichPeer): Promise<Servi
   return state.running && state.url === undefined ? { ...state, url: (await runningPeer(which))?.url } : state;
 }
 
-/** Looks for this user's peer, whoever started it. */
+/** Looks for this user's peer, whoever started it. `install` must also restart a peer of another release. */
 async function runningPeer(which: WhichPeer): Promise<PeerDescription | undefined> {
-  return await describeRunningPeer(await dataOfPeer(which));
+  const note = await findPeerNote(await dataOfPeer(which));
+  return note && describePeer(note);
 }
 
 function printState(event: string, state: ServiceState, isSystem: boolean, json: boolean): void {

@@ -25,8 +25,8 @@ export const RETRY_MS = 2_000;
 const CANNOT_FOLLOW = new Set(['NO_VERSIONS', 'DISPUTED', 'OTHER_PUBLISHER']);
 
 export interface StartedDownload {
-  /** Of its entry. Undefined if the peer runs release 0.5.0 or earlier. */
-  readonly id: string | undefined;
+  /** Of its entry. */
+  readonly id: string;
   readonly sha1: string;
   readonly warnings: readonly string[];
   /** The patterns that chose its files, if any. */
@@ -43,9 +43,9 @@ export interface StartedDownload {
 }
 
 export function contentHandle(peer: PeerControl, download: StartedDownload, scope: Scope): ContentHandle {
-  const { sha1, warnings, files, publisher } = download;
+  const { id, sha1, warnings, files, publisher } = download;
   return {
-    id: download.id ?? sha1,
+    id,
     sha1,
     warnings,
     async completed(options = {}): Promise<CompleteContent> {
@@ -64,7 +64,7 @@ export function contentHandle(peer: PeerControl, download: StartedDownload, scop
 
 /** A follower waits for any version of its entry. Any other download waits for the bytes that it has asked for. */
 export function awaitedId({ id, sha1 }: Pick<StartedDownload, 'id' | 'sha1'>, isFollowed: boolean | undefined): string {
-  return isFollowed ? (id ?? sha1) : sha1;
+  return isFollowed ? id : sha1;
 }
 
 /**
@@ -202,7 +202,7 @@ export async function sharedContent(
   const { name, size, reason } = isPausedByUser ? await peer.status(sha1) : first;
   if (reason !== null) throw new PeerError('CANNOT_SHARE', `${path} cannot be shared: ${reason}`);
   const copy = first.copies?.find((each) => each.path === resolve(path));
-  return { ...hashed, id: copy?.id ?? first.id ?? sha1, name: name ?? sha1, size: size ?? 0 };
+  return { ...hashed, id: copy?.id ?? first.id, name: name ?? sha1, size: size ?? 0 };
 }
 
 async function seeding(

@@ -1,6 +1,5 @@
 // A peer lists one status for each content, and its user thinks of files and folders. This groups the statuses into
-// entries, and finds the entry that the user names. It needs only the list, so it works for a peer in any process. A
-// peer of release 0.5.0 or earlier has no IDs, so each of its contents counts as an entry.
+// entries, and finds the entry that the user names. It needs only the list, so it works for a peer in any process.
 
 import { dirname, resolve } from 'node:path';
 import { pathOf } from './completion.ts';
@@ -17,7 +16,7 @@ export interface ListedEntry<Status extends ContentStatus = ContentStatus> {
 }
 
 export function listedEntries<Status extends ContentStatus>(all: readonly Status[]): ListedEntry<Status>[] {
-  const byId = Map.groupBy(presentVersions(all), ({ id, sha1 }) => id ?? sha1);
+  const byId = Map.groupBy(presentVersions(all), ({ id }) => id);
   return Array.from(byId, ([id, contents]) => {
     const newest = contents.filter((content) => !contents.some((other) => replaces(other, content)));
     return { id, contents: newest.sort((a, b) => Number(a.isPrivate) - Number(b.isPrivate)) };
@@ -36,9 +35,9 @@ export function entriesNamed(listed: readonly ContentStatus[], text: string): Li
     content.name?.normalize() === name ||
     content.savedAs?.normalize() === name ||
     pathOf(content) === path ||
-    isStartOfSha1(text, content.id ?? '');
-  const ids = new Set(all.filter(isNamed).map(({ id, sha1 }) => id ?? sha1));
-  const others = presentVersions(listed).filter(({ id, sha1 }) => !ids.has(id ?? sha1));
+    isStartOfSha1(text, content.id);
+  const ids = new Set(all.filter(isNamed).map(({ id }) => id));
+  const others = presentVersions(listed).filter(({ id }) => !ids.has(id));
   return [
     ...listedEntries(all).filter(({ id }) => ids.has(id)),
     ...others.filter(({ sha1 }) => isStartOfSha1(text, sha1)).map(onlyContent),
@@ -50,7 +49,7 @@ export function withCopies<Status extends ContentStatus>(all: readonly Status[])
   return all.flatMap((status) => {
     const { name, copies = [] } = status;
     const ofBytes = { ...status, ...ONLY_OF_ENTRY, savedAs: name, isShared: true };
-    const served = { id: status.id!, path: pathOf(status) };
+    const served = { id: status.id, path: pathOf(status) };
     const ofCopies = copies.map(({ id, path, hasChanged }) => {
       const others = [served, ...copies.filter((each) => each.id !== id)];
       return { ...ofBytes, ...(hasChanged && CHANGED), id, folder: dirname(path), copies: others };

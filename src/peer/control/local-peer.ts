@@ -132,7 +132,7 @@ export class LocalPeer implements PeerControl {
     if (needsTorrent) return await this.#getContent(what, options, () => web.torrent(what, request));
     const sha1 = await web.get(what, request);
     if (typeof sha1 !== 'string') return await this.#getContent(sha1, options);
-    const id = this.#peer.paths.entries.withSha1(this.#sha1Of(sha1))?.id;
+    const id = this.#peer.paths.entries.withSha1(this.#sha1Of(sha1))?.id ?? sha1;
     const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener, sha1);
     const started = { id, sha1, warnings: [], files: undefined, follow, stallAfter: this.stallAfter };
     return contentHandle(this, started, this.#scope);

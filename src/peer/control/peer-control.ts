@@ -86,9 +86,9 @@ export type ContentState = 'metadata' | 'checking' | 'downloading' | 'seeding' |
 export interface ContentStatus {
   /**
    * Names the file or folder through all its versions, failures and restarts, until it is removed. All contents of one
-   * path have the same. Peers of releases up to 0.5.0 have none.
+   * path have the same.
    */
-  readonly id?: string | undefined;
+  readonly id: string;
   readonly sha1: string;
   readonly name: string | null;
   /** null until the metadata is known, like `savedAs` and `bytesLeft`. */
@@ -116,7 +116,7 @@ export interface ContentStatus {
   readonly replyTo?: string | undefined;
   /** Only for a hand-in: the hand-outs of this peer's user that it names. */
   readonly answerTo?: AnsweredHandOut[] | undefined;
-  /** Unix time in milliseconds; null if an earlier release added it. */
+  /** Unix time in milliseconds; null if that is not recorded. */
   readonly added: number | null;
   /** Present and verified. */
   readonly bytesDone: number;
@@ -501,7 +501,7 @@ export interface ShareOptions extends SourceChoices {
 }
 
 export interface SharedContent {
-  /** See `ContentStatus.id`. With a peer of release 0.5.0 or earlier, it is the sha1. */
+  /** See `ContentStatus.id`. */
   readonly id: string;
   readonly sha1: string;
   readonly name: string;
@@ -535,7 +535,7 @@ export interface SendOptions
 export interface OfferOptions extends Pick<SendOptions, 'update' | 'mirror' | 'keepEdits' | 'keepOthers'> {
   /**
    * Asks the machines to follow a content that is watched here. The offer then lasts through all its versions, and a
-   * machine is `done` while it follows and has a whole version. Machines with release 0.3.0 ignore it.
+   * machine is `done` while it follows and has a whole version.
    */
   readonly follow?: boolean | undefined;
 }
@@ -601,7 +601,7 @@ export interface GetOptions {
 }
 
 export interface ContentHandle {
-  /** See `ContentStatus.id`. With a peer of release 0.5.0 or earlier, it is the sha1. */
+  /** See `ContentStatus.id`. */
   readonly id: string;
   readonly sha1: string;
   /** Things that the user should know, for example that other contents have the same name. */
@@ -682,7 +682,7 @@ export interface MachineStatus {
    * The name of a folder beside the delivered one, where it keeps the files that this delivery has replaced or deleted.
    */
   readonly replaced?: { readonly folder: string; readonly files: number } | undefined;
-  /** Its name on that machine, once it has arrived. Releases up to 0.4.0 do not tell it. */
+  /** Its name on that machine, once it has arrived. */
   readonly savedAs?: string | undefined;
   /** True if that is another name, because its own was taken. */
   readonly isBeside?: boolean | undefined;

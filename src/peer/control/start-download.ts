@@ -98,7 +98,7 @@ export async function startDownload(peer: Peer, request: Request): Promise<Start
   const place = { folder, savedAs: checkedName(text.replace(/\/+$/, '')) };
   await request.take(place);
   const { sha1 } = await peer.paths.at(place).revert();
-  return { id: peer.paths.entries.withSha1(sha1)?.id, sha1, warnings: [] };
+  return { id: peer.paths.entries.withSha1(sha1)?.id ?? sha1, sha1, warnings: [] };
 }
 
 async function startOnce(peer: Peer, request: Request): Promise<Started> {
@@ -182,7 +182,7 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   if (request.isUnattended && !isUpdate && found.saveAs !== undefined) pauseIfSuperseded(named, peer.contents);
   const hope = (over: AbortSignal) =>
     Promise.all([needsCluster && locate(), found.saveAs !== undefined && whenSuperseded(named, over)]);
-  const id = peer.paths.entries.of(content)?.id;
+  const id = peer.paths.entries.of(content)?.id ?? content.sha1;
   return { id, sha1: content.sha1, warnings, publisher, isKnown, hope: request.givesUp ? hope : undefined };
 }
 
@@ -208,7 +208,7 @@ async function startFollowing(peer: Peer, request: Request): Promise<Started> {
     throw new PeerError('OTHER_PUBLISHER', message);
   }
   // The follower may replace this content immediately.
-  const entryId = peer.paths.entries.of(content)?.id;
+  const entryId = peer.paths.entries.of(content)?.id ?? sha1;
   await peer.paths.follow(content, { peers, files, isAtomic }, publisher, id);
   return { id: entryId, sha1, warnings, isKnown, hope };
 }

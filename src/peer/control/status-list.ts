@@ -63,7 +63,8 @@ export class StatusList {
     const { paths } = this.#peer;
     const entry = paths.entries.of(content);
     const ofEntry = {
-      id: entry?.id,
+      // A content has no entry for a moment while it is added or removed.
+      id: entry?.id ?? sha1,
       kept: entry?.kept,
       publicIn: publicFolderOf(content, paths.entries),
       copies: paths.twins

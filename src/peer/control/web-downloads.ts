@@ -169,6 +169,7 @@ function statusOf(download: UrlDownload): ContentStatus {
   const work = progress.step === 'checking' ? 'checking' : 'downloading';
   const stall = stallOf(download, STALL_MS);
   return {
+    id,
     sha1: id,
     name: job.name,
     size,

@@ -15,7 +15,8 @@ import { ContentsPage } from './contents/contents-page.tsx';
 import { ContentPage } from './downloads/content-page.tsx';
 import { AnswersPage } from './hand-ins/answers-page.tsx';
 import { HomePage } from './home-page.tsx';
-import { connection, isKnown, peer } from './live/peer-live.ts';
+import { connection, hasOtherRelease, isKnown, peer } from './live/peer-live.ts';
+import { OtherRelease } from './other-release.tsx';
 import { OpenPreviews } from './preview/preview-dialog.tsx';
 import { SettingsPage } from './settings/settings-page.tsx';
 import { SharePage } from './share/share-page.tsx';
@@ -25,6 +26,7 @@ import { TransferPage } from './transfer/transfer-page.tsx';
 
 export function PeerApp() {
   const nav = useNav();
+  if (hasOtherRelease.value) return <OtherRelease />;
   return (
     <>
       <AppShell
@@ -132,16 +134,9 @@ function LiveStatus() {
 function PeerBanners() {
   if (isShutOut() || hasStopped.value) return null;
   if (connection.value.state === 'lost') return <ConnectionLost />;
-  const { tracker, clusterNotice, networkNotice, machine, settings } = peer.status.value ?? {};
-  // An upgrade replaces the pages of a running peer. Releases up to 0.5.0 report no settings.
-  const isOlderPeer = machine !== undefined && settings === undefined;
+  const { tracker, clusterNotice, networkNotice } = peer.status.value ?? {};
   return (
     <>
-      {isOlderPeer && (
-        <Banner tone="warning" title="Restart this peer to finish the upgrade">
-          Until then, these pages cannot show the room or send files.
-        </Banner>
-      )}
       {networkNotice && (
         <Banner tone="warning" title="Other machines may not be found">
           <Notice text={networkNotice} />

@@ -3,7 +3,6 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
-import { z } from 'zod';
 import type { NameRequest } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
 import { ContentEvents } from '../../../peer/control/content-events.ts';
@@ -50,6 +49,7 @@ import {
   PeerChangesSchema,
   PeerContentSchema,
   PeerContentsSchema,
+  PeerStatusSchema,
   ShareDetailsSchema,
   ShareSchema,
   StallReplySchema,
@@ -62,15 +62,6 @@ const LOOK_DELAYS = { firstMs: 10, longestMs: 250 };
 const NO_STREAM_MS = 500;
 
 const ContentNewsSchema = PeerChangesSchema.pick({ contents: true, removedContents: true, machinesChanged: true });
-
-/** Release 0.3.0 has no such field. */
-const NetworkNoticeSchema = z.object({ networkNotice: z.string().nullish() });
-
-/** A route that each release has brought, the newest first. */
-const FIRST_ROUTES = [
-  { release: '0.5.0', route: '/hand-ins' },
-  { release: '0.4.0', route: '/awaited-names' },
-];
 
 type HashingOptions = Pick<ShareOptions, 'onProgress' | 'signal'>;
 
@@ -97,8 +88,8 @@ export class ConnectedPeer implements PeerControl {
       to,
       // Peers up to 0.5.0 know `update` only by this name.
       mirror: options.update || options.mirror || undefined,
-      keepEdits: options.keepEdits || undefined,
-      keepOthers: options.keepOthers || undefined,
+      keepEdits: options.keepEdits,
+      keepOthers: options.keepOthers,
     };
     const { magnet: _, ...content } = await this.#share(path, hashing, sent);
     return { ...content, ...this.#delivery(content.sha1) };
@@ -116,9 +107,9 @@ export class ConnectedPeer implements PeerControl {
         exclude,
         followLinks,
         ...sent,
-        watch: options.watch || undefined,
+        watch: options.watch,
         willOffer: options.willOffer,
-        leaveOutChanging: options.leaveOutChanging || undefined,
+        leaveOutChanging: options.leaveOutChanging,
       },
     });
     return await this.#shared(id, path, options);
@@ -156,9 +147,8 @@ export class ConnectedPeer implements PeerControl {
       if (size !== null) onProgress?.(share.bytesHashed, size);
       else if (share.filesFound !== undefined) onFound?.(share.filesFound);
       if (sha1 && magnet) {
-        const { skippedNames: skipped, leftOutEntries } = share;
-        // Peers before 0.3.0 report only invalid names.
-        const leftOut = (leftOutEntries ?? skipped.map((path) => ({ path, reason: 'invalid-name' }))) as LeftOut[];
+        const skipped = share.skippedNames;
+        const leftOut = share.leftOutEntries as LeftOut[];
         return await sharedContent(this, path, { sha1, magnet, skipped, leftOut });
       }
       await this.#scope.sleep(delays.next());
@@ -182,15 +172,14 @@ export class ConnectedPeer implements PeerControl {
       previous,
       paused,
       folder: folder === undefined ? undefined : resolve(folder),
-      follow: options.follow || undefined,
-      atomic: options.atomic || undefined,
+      follow: options.follow,
+      atomic: options.atomic,
       publisher: options.publisher,
       peers: addresses(peers),
       sha256: sha256 !== undefined && isDigestPath(sha256) ? resolve(sha256) : sha256,
       headers: options.headers,
-      share: options.share || undefined,
+      share: options.share,
     };
-    // Earlier releases ignore an unknown query, but refuse an unknown field.
     const path = options.isStrict ? '/contents?strict=true' : '/contents';
     const {
       id,
@@ -209,15 +198,7 @@ export class ConnectedPeer implements PeerControl {
   }
 
   readonly #stallAfter: StallAfter = async (sha1, ms) => {
-    try {
-      return (await this.#json('GET', `${at(sha1)}/stall?afterMs=${ms}`, StallReplySchema)).stall;
-    } catch (error) {
-      if (codeOf(error) !== 'NOT_FOUND') throw error;
-      // Release 0.4.0 lacks this route. If the content is gone instead, `status` says so.
-      const { state, downSpeed } = await this.status(sha1);
-      if (state === 'checking' || downSpeed > 0) return undefined;
-      return { code: 'NO_PROGRESS', message: 'your peer runs an earlier release, which gives no reason' };
-    }
+    return (await this.#json('GET', `${at(sha1)}/stall?afterMs=${ms}`, StallReplySchema)).stall;
   };
 
   /** Lets the peer follow a name once somebody shares it. Returns the ID of its entry. */
@@ -227,33 +208,11 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async awaitedNames(): Promise<AwaitedNameView[]> {
-    const { names } = await this.#json('GET', '/awaited-names', AwaitedNamesSchema).catch((error) => {
-      // Release 0.3.0 lacks this route.
-      if (error.code === 'NOT_FOUND') return { names: [] };
-      throw error;
-    });
-    return names;
+    return (await this.#json('GET', '/awaited-names', AwaitedNamesSchema)).names;
   }
 
   async handIns(): Promise<HandInsView> {
-    return await this.#json('GET', '/hand-ins', HandInsSchema).catch((error) => {
-      // Release 0.4.0 lacks this route.
-      if (error.code === 'NOT_FOUND') return { labels: [] };
-      throw error;
-    });
-  }
-
-  /** Tells the releases apart whose notes do not name them. */
-  async earlierRelease(): Promise<string> {
-    for (const { release, route } of FIRST_ROUTES) {
-      try {
-        await this.#bytes('GET', route);
-        return release;
-      } catch (error) {
-        if (codeOf(error) !== 'NOT_FOUND') throw error;
-      }
-    }
-    return '0.3.0';
+    return await this.#json('GET', '/hand-ins', HandInsSchema);
   }
 
   async stopAwaiting(id: string): Promise<void> {
@@ -302,14 +261,13 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async offer(sha1: string, to: readonly string[], options: OfferOptions = {}): Promise<Delivery> {
-    // Earlier releases refuse the fields that they do not know.
     const body = {
       to,
-      follow: options.follow || undefined,
-      update: options.update || undefined,
+      follow: options.follow,
+      update: options.update,
       mirror: options.mirror || undefined,
-      keepEdits: options.keepEdits || undefined,
-      keepOthers: options.keepOthers || undefined,
+      keepEdits: options.keepEdits,
+      keepOthers: options.keepOthers,
     };
     await this.#bytes('PUT', `${at(sha1)}/machines`, { body });
     return this.#delivery(sha1);
@@ -322,7 +280,7 @@ export class ConnectedPeer implements PeerControl {
 
   /** Returns what keeps the peer from using multicast DNS, for the user; undefined if nothing does. */
   async networkNotice(): Promise<string | undefined> {
-    return (await this.#json('GET', '/peer', NetworkNoticeSchema)).networkNotice ?? undefined;
+    return (await this.#json('GET', '/peer', PeerStatusSchema)).networkNotice ?? undefined;
   }
 
   /** Returns the offers of other machines that wait for the user. */
@@ -451,7 +409,6 @@ export class ConnectedPeer implements PeerControl {
 
   async #follow(stop: AbortSignal, ready: () => void): Promise<void> {
     let isFirst = true;
-    let tellsOfMachines = false;
     for await (const { event, json } of this.#connection.events('/events', stop)) {
       if (stop.aborted) return;
       const { contents = [], removedContents = [], machinesChanged = false } = parsed(ContentNewsSchema, json);
@@ -459,9 +416,7 @@ export class ConnectedPeer implements PeerControl {
       else if (event === 'snapshot') this.#events.replace(contents);
       else for (const content of contents) this.#events.update(content);
       for (const sha1 of removedContents) this.#events.remove(sha1);
-      tellsOfMachines ||= machinesChanged;
-      // Releases up to 0.5.0 do not tell, but send their transfer every second.
-      if (machinesChanged || !tellsOfMachines) this.#machineChanges.emit();
+      if (machinesChanged) this.#machineChanges.emit();
       isFirst = false;
       ready();
     }

@@ -1,5 +1,6 @@
 import { PeerError } from '../../../peer/control/peer-error.ts';
 import { lastingFolder, peerFolder } from '../../../peer/control/peer-folder.ts';
+import { programVersion } from '../../../runtime/program-version.ts';
 import type { ConnectedPeer } from './connected-peer.ts';
 import { type PeerNote, readNote } from './peer-note.ts';
 
@@ -12,15 +13,14 @@ export interface RunningPeer {
  * Connects to the peer that `swarmkeeper peer` runs with a data folder; undefined if there is none.
  * @param data as `--data`
  * @param patienceMs how long it may take to answer; by default, as long as for any request
- * @throws {PeerError} NO_ANSWER if it hangs; NOT_LOADED if it must be restarted
+ * @throws {PeerError} NO_ANSWER if it hangs; OTHER_RELEASE or NOT_LOADED if it must be restarted
  */
 export async function findPeer(data: string | undefined, patienceMs?: number): Promise<RunningPeer | undefined> {
-  const note = await readNote(lastingFolder(data));
-  if (note === undefined) return undefined;
-  // Most commands find no note, and then need neither the client nor its schemas.
-  const { connectToNoted } = await import('./noted-peer.ts');
-  const peer = await connectToNoted(note, patienceMs);
-  return peer && { peer, note };
+  const running = await connect(data, patienceMs);
+  if (running === undefined || running.note.release === programVersion()) return running;
+  await running.peer.close();
+  const { otherReleaseError } = await import('./other-release.ts');
+  throw otherReleaseError(running.note, data);
 }
 
 /** The same for a peer that must be running. @throws {PeerError} NO_PEER */
@@ -31,4 +31,20 @@ export async function requirePeer(data: string | undefined): Promise<RunningPeer
     'NO_PEER',
     `no peer is running with the data folder ${peerFolder(data)}; start one with \`swarmkeeper peer --background\`, or name its folder with --data`,
   );
+}
+
+/** Returns the note of the running peer, whatever its release. @throws {PeerError} NO_ANSWER, NOT_LOADED */
+export async function findPeerNote(data: string | undefined, patienceMs?: number): Promise<PeerNote | undefined> {
+  const running = await connect(data, patienceMs);
+  await running?.peer.close();
+  return running?.note;
+}
+
+async function connect(data: string | undefined, patienceMs: number | undefined): Promise<RunningPeer | undefined> {
+  const note = await readNote(lastingFolder(data));
+  if (note === undefined) return undefined;
+  // Most commands find no note, and then need neither the client nor its schemas.
+  const { connectToNoted } = await import('./noted-peer.ts');
+  const peer = await connectToNoted(note, patienceMs);
+  return peer && { peer, note };
 }

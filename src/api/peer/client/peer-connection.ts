@@ -103,10 +103,7 @@ export class PeerConnection {
     });
     if (reply.statusCode! < 300) return reply;
     const { code, message, ...details } = parsed(ErrorSchema, (await whole(reply)).toString()).error;
-    // This client sends only fields that its own release knows.
-    const unknown = code === 'BAD_REQUEST' ? /Unrecognized keys?: (.*)/.exec(message)?.[1] : undefined;
-    const shown = unknown ? `the peer runs an earlier release, which does not know ${unknown}; restart it` : message;
-    throw Object.assign(new PeerError(code, shown), details);
+    throw Object.assign(new PeerError(code, message), details);
   }
 }
 
@@ -137,6 +134,6 @@ function explained(error: unknown): unknown {
 }
 
 function badReply(cause?: unknown): PeerError {
-  const message = 'the reply of the peer is not understood; restart the peer, so that it runs this release';
+  const message = 'the reply of the peer is not understood; restart your peer';
   return new PeerError('BAD_REPLY', message, { cause });
 }

@@ -1,6 +1,9 @@
 import { z } from 'zod';
 
-/** How the other programs of a user reach the peer that runs with a data folder. A peer that was killed leaves its note behind. */
+/**
+ * How the other programs of a user reach the peer that runs with a data folder. A peer that was killed leaves its note behind.
+ * `stop` must understand the note of any release, so a new field needs a default or must be optional.
+ */
 export const PeerNoteSchema = z.object({
   version: z.literal(1),
   /** Of the API, on 127.0.0.1. */
@@ -13,9 +16,9 @@ export const PeerNoteSchema = z.object({
   token: z.string().optional(),
   /** The options that it was started with, by their flags. The labels and the key are the present ones. */
   settings: z.record(z.string(), z.string()),
-  /** Such as `0.6.0`. Missing up to release 0.5.0. */
+  /** `programVersion` of the peer. */
   release: z.string().optional(),
-  /** What it tells other machines. Missing in release 0.3.0. */
-  machine: z.object({ name: z.string(), labels: z.array(z.string()) }).optional(),
+  /** What it tells other machines. */
+  machine: z.object({ name: z.string(), labels: z.array(z.string()) }).default({ name: '', labels: [] }),
 });
 export type PeerNote = z.infer<typeof PeerNoteSchema>;

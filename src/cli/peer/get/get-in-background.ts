@@ -3,14 +3,7 @@
 
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
-import {
-  awaitedId,
-  hasBegun,
-  hasFailed,
-  isFromPublisher,
-  isUnshared,
-  requireInFolder,
-} from '../../../peer/control/completion.ts';
+import { awaitedId, hasBegun, hasFailed, isFromPublisher, isUnshared } from '../../../peer/control/completion.ts';
 import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError } from '../../../peer/control/peer-error.ts';
 import { withoutSecrets } from '../../../peer/control/torrent-path.ts';
@@ -125,8 +118,6 @@ async function handOver(
   for (const warning of warnings) view.warn(warning);
   const id = awaitedId(download, options.follow);
   let content = await peer.status(id);
-  // A peer of an earlier release is not strict.
-  requireInFolder(content, options.output);
   const { size, bytesDone, bytesLeft } = content;
   const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
   if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);

@@ -18,7 +18,6 @@ import { KEY_FLAG, type PeerSettings, settingArguments } from '../peer-settings.
 import type { KeyOptions } from '../sending-key.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { type KeptOptions, NOTHING_KEPT, readKeptOptions, stillKept } from './kept-options.ts';
-import { type Abilities, abilitiesOf, checkRelease, type NewerOptions } from './older-peer.ts';
 import { configurationPath, dataOfPeer, stopCall } from './peer-data.ts';
 import { describePeer } from './peer-description.ts';
 
@@ -32,7 +31,7 @@ const IN_USE_PAUSE_MS = 1_000;
 /** Enough for a peer with many contents to migrate and open them on a slow disk. */
 const LONGEST_START_MS = 10 * 60_000;
 
-interface BackgroundOptions extends KeyOptions, NewerOptions {
+interface BackgroundOptions extends KeyOptions {
   readonly json?: boolean | undefined;
   /** Whether to ignore the kept options. */
   readonly fresh?: boolean | undefined;
@@ -53,13 +52,13 @@ interface BackgroundPeer extends RunningPeer {
 export async function withBackgroundPeer(
   options: BackgroundOptions,
   wanted: PeerSettings,
-  work: (peer: ConnectedPeer, view: TransferView, port: number, abilities: Abilities) => Promise<void>,
+  work: (peer: ConnectedPeer, view: TransferView, port: number) => Promise<void>,
 ): Promise<void> {
   const view = new TransferView(options.json === true);
   let running: RunningPeer | undefined;
   try {
     running = await backgroundPeer(options, wanted, view);
-    await work(running.peer, view, running.note.peerPort, abilitiesOf(running.note));
+    await work(running.peer, view, running.note.peerPort);
   } finally {
     await running?.peer.close();
     view.close();
@@ -68,7 +67,7 @@ export async function withBackgroundPeer(
 
 /**
  * Connects to the user's peer, and starts it first if necessary.
- * @throws {CommandError} OTHER_OPTIONS if the peer runs with other options; as `checkRelease`; the error of a peer that
+ * @throws {CommandError} OTHER_OPTIONS if the peer runs with other options; as `findPeer`; the error of a peer that
  *   cannot start
  */
 export async function backgroundPeer(
@@ -80,9 +79,9 @@ export async function backgroundPeer(
   const running: BackgroundPeer = (await findPeer(data)) ?? (await startPeer({ ...options, data }, wanted, view));
   try {
     requireSameOptions(running, wanted, { ...options, data }, view);
-    // The peer has no terminal in which to say these.
-    const notices = [await checkRelease(running, data, options), await running.peer.networkNotice()];
-    for (const notice of notices) if (notice) view.warn(notice);
+    // The peer has no terminal in which to say this.
+    const notice = await running.peer.networkNotice();
+    if (notice) view.warn(notice);
     return running;
   } catch (error) {
     await running.peer.close();

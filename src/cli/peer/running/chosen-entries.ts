@@ -26,7 +26,7 @@ export function chosenEntries(
 ): ListedEntry[] {
   const chosen = new Map(texts.map((text) => chosenEntry(all, text, others)).map((entry) => [entry.id, entry]));
   // The user may have named an entry, and one of its contents too.
-  const isCovered = ({ id, contents: [content] }: ListedEntry) => id !== content.id && chosen.has(content.id ?? '');
+  const isCovered = ({ id, contents: [content] }: ListedEntry) => id !== content.id && chosen.has(content.id);
   return [...chosen.values()].filter((entry) => !isCovered(entry));
 }
 

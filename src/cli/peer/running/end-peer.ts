@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findPeer } from '../../../api/peer/client/find-peer.ts';
+import { findPeerNote } from '../../../api/peer/client/find-peer.ts';
 import { type PeerNote, readNote } from '../../../api/peer/client/peer-note.ts';
 import { lastingFolder } from '../../../peer/control/peer-folder.ts';
 import { holdsPeerFolder, isPeerFolderInUse } from '../../../peer/control/peer-holder.ts';
@@ -63,9 +63,7 @@ async function requestStop({ pid, port, token }: PeerNote, force: string): Promi
 }
 
 async function answers({ run }: PeerNote, data: string | undefined): Promise<boolean> {
-  const running = await findPeer(data);
-  await running?.peer.close();
-  return running?.note.run === run;
+  return (await findPeerNote(data))?.run === run;
 }
 
 /** @returns false if there is no such process */

@@ -15,9 +15,8 @@ export async function finishedContents(
   );
   const finished: ContentStatus[] = [];
   for (const content of all) {
-    const { sha1, following, version, sentBy } = content;
-    // What an early release has shared has no version. A running peer of 0.3.0 tells only the version.
-    const isShared = (content.isShared || version?.isOwn) && sentBy === undefined;
+    const { sha1, following, sentBy } = content;
+    const isShared = content.isShared && sentBy === undefined;
     if (following || isShared || content.copies || updating.has(sha1) || !isComplete(content)) continue;
     const { to, machines } = await peer.offeredTo(sha1);
     const isEverywhere = machines.length > 0 && machines.every(({ state }) => state === 'done');

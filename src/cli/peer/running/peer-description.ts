@@ -1,4 +1,3 @@
-import { hostname } from 'node:os';
 import { pagesAddress } from '../../../api/access/local-token.ts';
 import { findPeer, type RunningPeer } from '../../../api/peer/client/find-peer.ts';
 import type { PeerNote } from '../../../api/peer/client/peer-note.ts';
@@ -12,8 +11,7 @@ export interface PeerDescription {
   readonly url: string;
   /** The name under which other machines see it. */
   readonly name: string;
-  /** Null for a peer of release 0.3.0, which does not tell them. */
-  readonly labels: readonly string[] | null;
+  readonly labels: readonly string[];
   /** The start of the fingerprint of its key; null if it has none. */
   readonly key: string | null;
   /** What keeps it from using multicast DNS, if anything. */
@@ -21,11 +19,8 @@ export interface PeerDescription {
 }
 
 /** Looks for the user's peer, whoever started it. @throws as `findPeer` */
-export async function describeRunningPeer(
-  data: string | undefined,
-  patienceMs?: number,
-): Promise<PeerDescription | undefined> {
-  const running = await findPeer(data, patienceMs);
+export async function describeRunningPeer(data: string | undefined): Promise<PeerDescription | undefined> {
+  const running = await findPeer(data);
   return running && (await describeAndClose(running));
 }
 
@@ -38,8 +33,8 @@ export function describePeer({ pid, port, token, machine, settings }: PeerNote):
   return {
     pid,
     url: pagesAddress(`http://127.0.0.1:${port}/`, token),
-    name: machine?.name ?? hostname(),
-    labels: machine?.labels ?? null,
+    name: machine.name,
+    labels: machine.labels,
     key: settings[KEY_FLAG] ? shortFingerprint(settings[KEY_FLAG]) : null,
   };
 }
@@ -57,7 +52,7 @@ export function peerLines(peer: PeerDescription): string[] {
 export function identityLines({ name, labels, key }: PeerDescription): string[] {
   return [
     `Machine name:       ${name}`,
-    `Labels:             ${labels === null ? 'not known, because it runs an earlier release' : labels.join(', ') || 'none'}`,
+    `Labels:             ${labels.join(', ') || 'none'}`,
     `Key:                ${key === null ? 'none, so it asks before it accepts files' : `fingerprint ${key}; it accepts files from its holders`}`,
   ];
 }

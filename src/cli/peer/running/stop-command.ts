@@ -5,6 +5,7 @@ import { pathOf } from '../../../peer/control/completion.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { machineFolder } from '../../../peer/control/peer-folder.ts';
 import { runningCommands } from '../../../peer/control/running-commands.ts';
+import { codeOf } from '../../../runtime/coded-error.ts';
 import { StorageError } from '../../../runtime/files/sqlite-file.ts';
 import { CommandError } from '../../command-error.ts';
 import { managerOf } from '../../processes/service-managers/manager-of.ts';
@@ -61,8 +62,6 @@ export function stopCommand() {
       else printLine(service ? 'The service of the peer has ended.' : 'Your peer is not running.');
       if (undelivered.length > 0) printLine('Not everything is delivered. Start your peer again to continue:');
       for (const line of undelivered.flatMap(deliveryLines)) printLine(line);
-      if (note && !note.machine)
-        printLine('It ran an earlier release, so give its labels and key again at the next start.');
       if (service || (note && data === undefined && isInstalled())) {
         printLine('An installed service starts again at the next login or boot.');
       }
@@ -81,7 +80,8 @@ async function undeliveredOf(data: string | undefined): Promise<ContentStatus[]>
     const peer = (await findPeer(data, PATIENCE_MS))?.peer;
     return ((await peer?.list().finally(() => peer.close())) ?? []).filter(isUndelivered);
   } catch (error) {
-    printError(`swarmkeeper: cannot tell whether everything is delivered: ${(error as Error).message}`);
+    const why = codeOf(error) === 'OTHER_RELEASE' ? 'your peer runs another release' : (error as Error).message;
+    printError(`swarmkeeper: cannot tell whether everything is delivered: ${why}`);
     return [];
   }
 }

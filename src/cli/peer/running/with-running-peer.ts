@@ -1,8 +1,6 @@
 import { Command } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import { requirePeer } from '../../../api/peer/client/find-peer.ts';
-import { printError } from '../../terminal/output.ts';
-import { checkRelease } from './older-peer.ts';
 import { dataOfPeer, type WhichPeer } from './peer-data.ts';
 
 /** Creates a command that talks to the peer that `swarmkeeper peer` or `--background` has started. */
@@ -12,15 +10,12 @@ export function runningPeerCommand(name: string) {
     .option('--json', 'Print one JSON line per file or folder');
 }
 
-/** @throws {PeerError} NO_PEER; as `work` */
+/** @throws as `requirePeer` and `work` */
 export async function withRunningPeer(which: WhichPeer, work: (peer: ConnectedPeer) => Promise<void>): Promise<void> {
-  const data = await dataOfPeer(which);
-  const running = await requirePeer(data);
+  const { peer } = await requirePeer(await dataOfPeer(which));
   try {
-    const warning = await checkRelease(running, data);
-    if (warning) printError(`swarmkeeper: ${warning}`);
-    await work(running.peer);
+    await work(peer);
   } finally {
-    await running.peer.close();
+    await peer.close();
   }
 }

@@ -85,11 +85,8 @@ async function acceptInBulk(offers: readonly OfferView[], { peer, json, waiting,
 }
 
 function notAccepted(offer: OfferView, waiting: readonly OfferView[], { code, message }: CommandError): CommandError {
-  const advice: Readonly<Record<string, string>> = {
-    NOT_IN_BULK: `${message}: run \`${acceptCall(offer, waiting)}\``,
-    BAD_REQUEST: `${message}; if the peer runs an earlier release, restart it`,
-  };
-  return new CommandError(code ?? 'INTERNAL', `${called(offer)} is not accepted: ${advice[code] ?? message}`);
+  const why = code === 'NOT_IN_BULK' ? `${message}: run \`${acceptCall(offer, waiting)}\`` : message;
+  return new CommandError(code ?? 'INTERNAL', `${called(offer)} is not accepted: ${why}`);
 }
 
 /** Shows the code if the answer is late. An accepted offer is no longer listed, and the sender's user may need it. */

@@ -1,6 +1,7 @@
 // What `swarmkeeper peer` does if another process is the peer. The process that serves never loads this.
 
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import { findPeerNote } from '../../../api/peer/client/find-peer.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { savedKeyFile, saveKey } from '../../../peer/control/saved-settings.ts';
 import { CommandError } from '../../command-error.ts';
@@ -10,7 +11,7 @@ import { peerSettings } from '../peer-settings.ts';
 import { backgroundPeer } from '../running/background-peer.ts';
 import { keepOptions, readKeptOptions } from '../running/kept-options.ts';
 import { stopCall } from '../running/peer-data.ts';
-import { describePeer, describeRunningPeer, identityLines, peerLines } from '../running/peer-description.ts';
+import { describePeer, identityLines, peerLines } from '../running/peer-description.ts';
 import { TransferView } from '../view/transfer-view.ts';
 
 /** How long a peer that has the folder may take to tell its process. It may have to load its routes first. */
@@ -46,7 +47,7 @@ export async function startInBackground(options: Options, command: CommandUnknow
 
 /** Returns a better error, if the user's own peer has the folder. */
 export async function alreadyRunning(inUse: Error, data: string | undefined): Promise<Error> {
-  const other = await describeRunningPeer(data, ANSWER_MS).catch(() => undefined);
+  const other = await findPeerNote(data, ANSWER_MS).catch(() => undefined);
   return other ? runsAlready(other.pid, data) : inUse;
 }
 

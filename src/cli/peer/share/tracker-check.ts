@@ -36,13 +36,13 @@ export async function checkCluster(peer: LocalPeer, view: TransferView, options:
 export class TrackerCheck {
   readonly #checked: Checked;
   /** The IDs and sha1s of the shared items. */
-  readonly #keys: ReadonlySet<string | undefined>;
+  readonly #keys: ReadonlySet<string>;
   /** The URLs of which the user was warned, and which have not worked since. */
   readonly #failing = new Set<string>();
 
   constructor(shared: readonly SharedContent[], checked: Checked) {
     this.#checked = checked;
-    this.#keys = new Set(shared.flatMap(({ id, sha1 }) => [id ?? sha1, sha1]));
+    this.#keys = new Set(shared.flatMap(({ id, sha1 }) => [id, sha1]));
   }
 
   /** Waits a few seconds at most for the first answers, and warns of each tracker that does not work. */

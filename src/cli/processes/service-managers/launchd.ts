@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
+import { LAUNCHD_LABEL as LABEL, launchdFile } from '../../../api/peer/client/service-names.ts';
 import { MARK, runTool, type ServiceManager, type ServicePlan, tryTool, xmlText } from './service-manager.ts';
 
-const LABEL = 'org.swarmkeeper.peer';
 /** launchd kills a job that has not stopped after 20 seconds. */
 const STOP_MS = 25_000;
 const LOOK_MS = 200;
@@ -12,7 +12,7 @@ const LOOK_MS = 200;
 export function launchd(): ServiceManager {
   const domain = `gui/${userInfo().uid}`;
   const job = `${domain}/${LABEL}`;
-  const file = join(homedir(), 'Library/LaunchAgents', `${LABEL}.plist`);
+  const file = launchdFile();
   const log = join(homedir(), 'Library/Logs/swarmkeeper-peer.log');
   const describe = () => tryTool('launchctl', 'print', job);
   const stop = () => {

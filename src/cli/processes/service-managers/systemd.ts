@@ -1,10 +1,8 @@
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
+import { SYSTEMD_UNIT as UNIT } from '../../../api/peer/client/service-names.ts';
 import { CommandError } from '../../command-error.ts';
 import { MARK, runTool, type ServiceManager, type ServicePlan, tryTool } from './service-manager.ts';
-
-/** The Debian package has a unit with the same name, so a machine never runs both. */
-const UNIT = 'swarmkeeper-peer.service';
 
 /** Runs the peer as a unit of systemd: of the whole system, or of the manager that this user gets at login. */
 export function systemd(isSystem: boolean): ServiceManager {

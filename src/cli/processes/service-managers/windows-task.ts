@@ -1,5 +1,6 @@
 import { homedir, hostname, userInfo } from 'node:os';
 import { join } from 'node:path';
+import { windowsTaskName } from '../../../api/peer/client/service-names.ts';
 import { CommandError } from '../../command-error.ts';
 import { MARK, runTool, type ServiceManager, type ServicePlan, tryTool, xmlText } from './service-manager.ts';
 
@@ -7,7 +8,7 @@ import { MARK, runTool, type ServiceManager, type ServicePlan, tryTool, xmlText 
 export function windowsTask(): ServiceManager {
   const { username } = userInfo();
   // All users of a machine have one list of tasks.
-  const name = `Swarmkeeper peer of ${username}`;
+  const name = windowsTaskName();
   const file = join(process.env.LOCALAPPDATA ?? join(homedir(), 'AppData/Local'), 'Swarmkeeper/peer-task.xml');
   const exists = () => tryTool('schtasks', '/Query', '/TN', name) !== undefined;
   return {

@@ -108,7 +108,7 @@ export function roomOf(facts: RoomFacts): RoomMachine[] {
       handIn: mark(seat),
       received: newestFirst
         .slice(0, MAX_RECEIVED)
-        .map(({ id, sha1, name, added }) => ({ id: id ?? sha1, name, added, isCounted: counted.has(sha1) })),
+        .map(({ id, sha1, name, added }) => ({ id, name, added, isCounted: counted.has(sha1) })),
       otherLogins: others.length > 0 ? otherLogins : undefined,
     };
   });

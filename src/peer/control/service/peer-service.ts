@@ -1,6 +1,7 @@
 import { realpath } from 'node:fs/promises';
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
+import { programVersion } from '../../../runtime/program-version.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { ReceivedOffers, type ReceivedOffersOptions, type UndecidedOffer } from '../../sending/received-offers.ts';
@@ -60,6 +61,7 @@ export interface Rates {
 
 /** The peer as a whole. `PeerStatusSchema` describes the fields. */
 export interface ServiceStatus {
+  readonly release: string;
   readonly machine?: { readonly name: string; readonly labels: string[]; readonly hasKey: boolean } | undefined;
   readonly settings?: MachineSettingsStatus | undefined;
   readonly port: number;
@@ -156,6 +158,7 @@ export class PeerService {
     const limit = (rate: number) => (Number.isFinite(rate) ? rate : null);
     const settings = this.#settings;
     return {
+      release: programVersion(),
       ...(settings && { machine: { ...settings.named, hasKey: settings.key !== null }, settings: settings.status }),
       port,
       tracker,

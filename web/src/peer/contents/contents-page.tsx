@@ -19,7 +19,6 @@ import { formatCount, formatPercent, formatPlural } from '../../formatting/numbe
 import { changeQuery, query } from '../../routing/router.ts';
 import { progressOf, stateOf } from '../downloads/content-words.ts';
 import { peer } from '../live/peer-live.ts';
-import { idOf } from '../live/peer-state.ts';
 import { downloadListed, show } from '../peer-actions.ts';
 import { whoFinds } from '../reach.tsx';
 
@@ -172,7 +171,7 @@ function DownloadCell({ content: { sha1, name } }: { content: Content }) {
     return (
       <a
         class="button button-quiet button-small own-state"
-        href={`/downloads/${idOf(own)}`}
+        href={`/downloads/${own.id}`}
         aria-label={`${state}: show ${called}`}
       >
         {state}

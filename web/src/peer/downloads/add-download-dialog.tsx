@@ -4,7 +4,6 @@ import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { CheckBox, TextField } from '../../components/field.tsx';
 import { toastError } from '../../components/toasts.tsx';
-import { idOf } from '../live/peer-state.ts';
 import { download, downloadTorrent, show } from '../peer-actions.ts';
 import { tellCompletion } from './tell-completion.ts';
 import { UrlFields } from './url-fields.tsx';
@@ -37,8 +36,8 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
     try {
       const added = await adding();
       onClose();
-      show(idOf(added));
-      if (added.web) void tellCompletion(idOf(added));
+      show(added.id);
+      if (added.web) void tellCompletion(added.id);
     } catch (failure) {
       setError((failure as Error).message);
     } finally {

@@ -7,7 +7,6 @@ import { Banner } from '../../components/banner.tsx';
 import { Card } from '../../components/card.tsx';
 import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
-import { idOf } from '../live/peer-state.ts';
 import { usePolled } from '../live/use-polled.ts';
 
 const PAGE_SIZE = 10;
@@ -21,7 +20,7 @@ const COLUMNS: readonly TableColumn<ChunksView['chunks'][number]>[] = [
 export function ChunksCard({ content }: { content: ReadonlySignal<PeerContentView> }): JSX.Element {
   const cursors = useCursors(content.value.sha1, PAGE_SIZE);
   const after = cursors.after === undefined ? '' : `&after=${cursors.after}`;
-  const path = `/api/v1/contents/${idOf(content.value)}/chunks?limit=${PAGE_SIZE}${after}`;
+  const path = `/api/v1/contents/${content.value.id}/chunks?limit=${PAGE_SIZE}${after}`;
   const { data, error, busy } = usePolled<ChunksView>(path);
   const rows = data?.chunks ?? [];
   // Pieces arrive in any order, so the earlier pages can grow.

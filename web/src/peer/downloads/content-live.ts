@@ -8,7 +8,6 @@ import type {
 } from '../../../../src/api/peer/peer-schemas.ts';
 import { openEventStream } from '../../live/event-stream.ts';
 import { whileVisible } from '../../live/while-visible.ts';
-import { idOf } from '../live/peer-state.ts';
 import { PieceMap } from './piece-map.ts';
 
 /** No limit: this stream can be silent for a long time, and the peer's main event stream shows whether the peer is alive. */
@@ -24,7 +23,7 @@ export interface ContentLive {
 
 /** Subscribes to the events of an item's present version while they are needed. */
 export function useContentLive(content: PeerContentView, isNeeded: boolean): ContentLive {
-  const id = idOf(content);
+  const { id } = content;
   const [live] = useState<ContentLive>(() => ({ map: signal(undefined), changes: signal(0), peers: signal([]) }));
   useEffect(() => {
     if (!isNeeded) return undefined;

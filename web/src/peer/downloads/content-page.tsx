@@ -17,7 +17,6 @@ import { HandInStatus } from '../hand-ins/hand-in.tsx';
 import { isHandInOf } from '../hand-ins/hand-in-words.ts';
 import { LinkCard } from '../links/link-card.tsx';
 import { peer } from '../live/peer-live.ts';
-import { idOf } from '../live/peer-state.ts';
 import { RecipientsCard } from '../machines/recipients-card.tsx';
 import { amountOf, isCorrected, isFinished, isReceived, isUndecided, stateOf } from './content-words.ts';
 import { Fetcher } from './fetcher.tsx';
@@ -53,12 +52,12 @@ export function ContentPage({ sha1 }: { sha1: string }) {
     );
   }
   // A sent path gets another signal when it is shared too.
-  return <Content key={`${idOf(content.peek())} ${content.peek().sentBy}`} content={content} />;
+  return <Content key={`${content.peek().id} ${content.peek().sentBy}`} content={content} />;
 }
 
 function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const { sha1, name, publicIn, copies } = content.value;
-  const id = idOf(content.value);
+  const { id } = content.value;
   // An address with a sha1 would stop working with the next version.
   useEffect(() => {
     if (path.peek().startsWith('/downloads/')) navigate(`/downloads/${id}`, { replace: true });
@@ -107,7 +106,7 @@ function Cards({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const isStarted = !isUndecided(content.value);
   // An item that could not be opened, for example because its disk is away, has no progress to show.
   const isUnfinished = isStarted && !isFinished(content.value) && !(state === 'paused' && bytesLeft === null);
-  const sent = peer.contents.value.length > 0 ? peer.sent(idOf(content.value)) : undefined;
+  const sent = peer.contents.value.length > 0 ? peer.sent(content.value.id) : undefined;
   return (
     <>
       {isUnfinished && <ProgressTiles content={content} />}

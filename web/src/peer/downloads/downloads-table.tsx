@@ -11,7 +11,6 @@ import { formatRate } from '../../formatting/bytes.ts';
 import { formatPercent, formatPlural } from '../../formatting/numbers.ts';
 import { countText } from '../deliveries/delivery-words.ts';
 import { versionText } from '../following/following-words.ts';
-import { idOf } from '../live/peer-state.ts';
 import { WhoHasIt } from '../machines/who-has-it.tsx';
 import { pause, restore, resume } from '../peer-actions.ts';
 import {
@@ -38,7 +37,7 @@ const COLUMNS = 5;
 /** Renders only the visible rows, however long the list is. Each row re-renders when its content changes. */
 export function DownloadsTable({ contents }: { contents: readonly ReadonlySignal<PeerContentView>[] }) {
   const body = useRef<HTMLTableSectionElement>(null);
-  const ids = contents.map((content) => idOf(content.peek()));
+  const ids = contents.map((content) => content.peek().id);
   const count = ids.filter((id) => selected.value.has(id)).length;
   const { first, end } = useRowsInView(body, contents.length, ROW_HEIGHT);
   return (
@@ -75,7 +74,7 @@ export function DownloadsTable({ contents }: { contents: readonly ReadonlySignal
         <tbody ref={body}>
           <Space rows={first} />
           {contents.slice(first, end).map((content, i) => (
-            <Row key={idOf(content.peek())} content={content} index={first + i + 2} />
+            <Row key={content.peek().id} content={content} index={first + i + 2} />
           ))}
           <Space rows={contents.length - end} />
         </tbody>
@@ -116,11 +115,11 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
           <CheckBox
             label={`Select ${called}`}
             hideLabel
-            checked={selected.value.has(idOf(view))}
-            onChange={(isSelected) => select([idOf(view)], isSelected)}
+            checked={selected.value.has(view.id)}
+            onChange={(isSelected) => select([view.id], isSelected)}
           />
           <div class="file-text">
-            <a class="cell-link" href={`/downloads/${idOf(view)}`}>
+            <a class="cell-link" href={`/downloads/${view.id}`}>
               <Name value={name} fallback={`${sha1.slice(0, 16)}…`} />
             </a>
             {reason === null ? (
@@ -206,10 +205,10 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
           <IconButton
             icon="play"
             label={`Resume ${called}`}
-            onClick={() => (isGone(view) ? restore : resume)(idOf(view))}
+            onClick={() => (isGone(view) ? restore : resume)(view.id)}
           />
         ) : (
-          canPause && <IconButton icon="pause" label={`Pause ${called}`} onClick={() => pause(idOf(view))} />
+          canPause && <IconButton icon="pause" label={`Pause ${called}`} onClick={() => pause(view.id)} />
         )}
       </td>
     </tr>

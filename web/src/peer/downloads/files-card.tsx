@@ -13,7 +13,6 @@ import { CheckBox } from '../../components/field.tsx';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { Crumbs } from '../crumbs.tsx';
 import { peer } from '../live/peer-live.ts';
-import { idOf } from '../live/peer-state.ts';
 import { usePolled } from '../live/use-polled.ts';
 import { chooseFiles } from '../peer-actions.ts';
 import { TallBox } from '../tall-box.tsx';
@@ -121,8 +120,8 @@ export function FilesCard({ content }: { content: ReadonlySignal<PeerContentView
 
 /** Once a received item is handed in, its ID stands for the files as they were sent back. */
 function filesIdOf(content: PeerContentView): string {
-  const isSentToo = isReceived(content) && peer.contents.value.length > 0 && peer.sent(idOf(content));
-  return isSentToo ? content.sha1 : idOf(content);
+  const isSentToo = isReceived(content) && peer.contents.value.length > 0 && peer.sent(content.id);
+  return isSentToo ? content.sha1 : content.id;
 }
 
 function noteOf(files: number, wanted: number, isWhole: boolean): string {

@@ -8,7 +8,6 @@ import { navigate } from '../../routing/router.ts';
 import { HandInButton } from '../hand-ins/hand-in.tsx';
 import { canHandIn } from '../hand-ins/hand-in-words.ts';
 import { SendBackButton } from '../hand-ins/send-back-button.tsx';
-import { idOf } from '../live/peer-state.ts';
 import { pause, resume } from '../peer-actions.ts';
 import { isFinished, isGone, isReceived, isUndecided } from './content-words.ts';
 import { RemoveDialog } from './remove-dialog.tsx';
@@ -17,7 +16,7 @@ import { lacksTorrent } from './url-words.ts';
 
 export function ItemActions({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const view = content.value;
-  const id = idOf(view);
+  const { id } = view;
   const [asking, setAsking] = useState(false);
   const isIdle = isUndecided(view) || isGone(view) || (lacksTorrent(view) && view.state === 'seeding');
   const isPaused = (view.following?.state ?? view.state) === 'paused';

@@ -10,7 +10,6 @@ import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { Undelivered } from '../deliveries/undelivered.tsx';
 import { peer } from '../live/peer-live.ts';
-import { idOf } from '../live/peer-state.ts';
 import { remove } from '../peer-actions.ts';
 import { lacksTorrent } from './url-words.ts';
 
@@ -32,7 +31,7 @@ export function RemoveDialog({ open, ...props }: RemoveDialogProps & { readonly 
 
 function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
   const [deletesFiles, setDeletesFiles] = useState(false);
-  const ids = contents.map(idOf);
+  const ids = contents.map(({ id }) => id);
   // The peer can delete the data of these, but cannot list it.
   const unlisted = contents.filter(lacksTorrent);
   const listed = contents.filter((content) => !lacksTorrent(content));
@@ -44,7 +43,7 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
   const files = data?.flatMap((each) => each.files) ?? [];
   // A path that is both shared and sent loses both.
   const removed = new Set(ids);
-  const audiences = peer.contents.value.map((each) => each.peek()).filter((each) => removed.has(idOf(each)));
+  const audiences = peer.contents.value.map((each) => each.peek()).filter((each) => removed.has(each.id));
   const [first] = contents;
   const isOne = contents.length === 1;
   return (

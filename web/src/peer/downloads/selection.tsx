@@ -3,11 +3,10 @@ import { useState } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { formatCount } from '../../formatting/numbers.ts';
-import { idOf } from '../live/peer-state.ts';
 import { pause, resume } from '../peer-actions.ts';
 import { RemoveDialog } from './remove-dialog.tsx';
 
-/** The contents that the user has selected in the list, by `idOf`. */
+/** The contents that the user has selected in the list, by their IDs. */
 export const selected = signal<ReadonlySet<string>>(new Set());
 
 export function select(ids: readonly string[], isSelected: boolean): void {
@@ -22,9 +21,9 @@ export function select(ids: readonly string[], isSelected: boolean): void {
 /** Actions for all selected contents. @param contents those in the list; others are not selected, whatever they were before */
 export function SelectionBar({ contents }: { contents: readonly ReadonlySignal<PeerContentView>[] }) {
   const [removed, setRemoved] = useState<readonly PeerContentView[]>([]);
-  const chosen = contents.filter((content) => selected.value.has(idOf(content.peek())));
+  const chosen = contents.filter((content) => selected.value.has(content.peek().id));
   const each = async (act: (id: string) => Promise<void>) => {
-    for (const content of chosen) await act(idOf(content.peek()));
+    for (const content of chosen) await act(content.peek().id);
   };
   return (
     <>

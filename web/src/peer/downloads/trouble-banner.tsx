@@ -6,7 +6,6 @@ import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';
 import { problemOf } from '../following/following-words.ts';
 import { FollowingProblem } from '../following/versions-card.tsx';
-import { idOf } from '../live/peer-state.ts';
 import { restore, resume } from '../peer-actions.ts';
 import { isChangedOriginal, isFinished, wrongPieces } from './content-words.ts';
 import { hasEdits } from './edit-words.ts';
@@ -86,7 +85,7 @@ export function TroubleBanner({ content }: { content: ReadonlySignal<PeerContent
 function MissingFiles({ content }: { content: PeerContentView }) {
   const { count, files } = content.taken!;
   const again = (
-    <Button size="small" onClick={() => restore(idOf(content))}>
+    <Button size="small" onClick={() => restore(content.id)}>
       Download again
     </Button>
   );

@@ -7,7 +7,6 @@ import type { Look } from '../../components/badge.tsx';
 import { Button } from '../../components/button.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { peer } from '../live/peer-live.ts';
-import { idOf } from '../live/peer-state.ts';
 import { inOneLine } from '../preview/preview-warnings.tsx';
 import { deliveries } from '../room/chosen-delivery.ts';
 import { leftOutWhy } from '../share/left-out-words.ts';
@@ -22,7 +21,7 @@ const attempts = signal<Readonly<Record<string, { readonly share?: ShareView; re
 const PREPARING: Look = { label: 'Handing in …', icon: 'clock', tone: 'info' };
 
 export function HandInButton({ content }: { content: PeerContentView }) {
-  const id = idOf(content);
+  const { id } = content;
   const look = lookOf(content);
   const note = (attempt: (typeof attempts.value)[string]) => {
     attempts.value = { ...attempts.value, [id]: attempt };
@@ -52,7 +51,7 @@ export function HandInButton({ content }: { content: PeerContentView }) {
 export function HandInStatus({ content }: { content: PeerContentView }) {
   const others = handInsOf(content).filter(({ id }) => id !== content.id);
   const looks = [lookOf(content) ?? [], ...others.map((each) => handInLook(content, each))].flat();
-  const leftOut = shareOf(content)?.leftOut?.filter(({ reason }) => reason !== 'temporary') ?? [];
+  const leftOut = shareOf(content)?.leftOut.filter(({ reason }) => reason !== 'temporary') ?? [];
   return (
     <div class="hand-in-status" role="status">
       {looks.map((look, index) => (
@@ -74,18 +73,18 @@ function handInsOf(content: PeerContentView): PeerContentView[] {
 }
 
 function shareOf(content: PeerContentView): ShareView | undefined {
-  const begun = attempts.value[idOf(content)]?.share;
+  const begun = attempts.value[content.id]?.share;
   return begun && peer.shares.value.find(({ id, path }) => id === begun.id && path === begun.path);
 }
 
 function lookOf(content: PeerContentView): Look | undefined {
-  const id = idOf(content);
+  const { id } = content;
   const attempt = attempts.value[id];
   const share = shareOf(content);
   const problem = attempt?.problem ?? share?.error?.message;
   if (problem !== undefined) return { label: `Not handed in: ${problem}`, icon: 'error', tone: 'danger' };
   const isUnderWay = attempt && (attempt.share ? share && share.state !== 'done' : true);
   if (isUnderWay) return PREPARING;
-  const sent = handInsOf(content).find((each) => idOf(each) === id);
+  const sent = handInsOf(content).find((each) => each.id === id);
   return sent && handInLook(content, sent);
 }

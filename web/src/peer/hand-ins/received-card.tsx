@@ -9,7 +9,6 @@ import { Name, RelativeTime } from '../../components/text.tsx';
 import { isCorrected, isFinished, isGone, stateOf } from '../downloads/content-words.ts';
 import { editsText } from '../downloads/edit-words.ts';
 import { CAN_SHOW_FOLDER, ShowFolderButton } from '../downloads/show-folder-button.tsx';
-import { idOf } from '../live/peer-state.ts';
 import { HandInButton, HandInStatus } from './hand-in.tsx';
 import { canHandIn, presentItems } from './hand-in-words.ts';
 import { onlyReceives, receivedItems } from './received-items.ts';
@@ -30,7 +29,7 @@ export function ReceivedCard() {
     >
       <ul class="received">
         {shown.map((content) => (
-          <ReceivedItem key={idOf(content)} content={content} />
+          <ReceivedItem key={content.id} content={content} />
         ))}
       </ul>
     </Card>
@@ -39,7 +38,7 @@ export function ReceivedCard() {
 
 function ReceivedItem({ content }: { content: PeerContentView }) {
   const { name, savedAs, sentBy, added, stall } = content;
-  const href = `/downloads/${idOf(content)}`;
+  const href = `/downloads/${content.id}`;
   const isThere = isFinished(content) && !isGone(content);
   const { label, icon, tone } = stateOf(content);
   const edits = editsText(content);
@@ -80,7 +79,7 @@ function ReceivedItem({ content }: { content: PeerContentView }) {
           </Badge>
         )}
         {isThere && CAN_SHOW_FOLDER && (
-          <ShowFolderButton id={idOf(content)} aria-label={open}>
+          <ShowFolderButton id={content.id} aria-label={open}>
             Open
           </ShowFolderButton>
         )}

@@ -5,7 +5,6 @@ import { getJson } from '../../api/api-client.ts';
 import { Button } from '../../components/button.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { navigate } from '../../routing/router.ts';
-import { idOf } from '../live/peer-state.ts';
 import { type Destination, SendDialog } from '../machines/send-dialog.tsx';
 
 /** Lets the user choose files for the sender of an item: marked answers, or her own answers to a PDF. */
@@ -29,7 +28,7 @@ export function SendBackButton({ content }: { content: PeerContentView }) {
         <SendDialog
           destination={destination}
           startIn={folder}
-          answerTo={idOf(content)}
+          answerTo={content.id}
           // Home shows whether it has arrived.
           onSent={() => navigate('/')}
           onClose={() => setDestination(undefined)}

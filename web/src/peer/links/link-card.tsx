@@ -7,7 +7,6 @@ import { Button } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
 import { CopyButton } from '../../components/text.tsx';
 import { toastError } from '../../components/toasts.tsx';
-import { idOf } from '../live/peer-state.ts';
 import { usePolled } from '../live/use-polled.ts';
 import { showPreview } from '../preview/open-previews.ts';
 import { QrCode } from './qr-code.tsx';
@@ -18,7 +17,7 @@ const TITLE = 'Link for phones and browsers';
 export function LinkCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const { sha1, state, size, bytesDone, sentBy, following } = content.value;
   const [busy, setBusy] = useState(false);
-  const path = `/api/v1/contents/${idOf(content.value)}/link`;
+  const path = `/api/v1/contents/${content.value.id}/link`;
   // A paused content keeps its link, so the user must still be able to end it.
   const mayHave = sentBy === undefined && (state === 'seeding' || state === 'paused');
   const { data, reload } = usePolled<ContentLinkView>(mayHave ? path : undefined);

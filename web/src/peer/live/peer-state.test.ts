@@ -5,7 +5,7 @@ import type { PeerContentView, PeerSnapshot, ShareView } from '../../../../src/a
 import { MAX_SAMPLES as API_SAMPLES } from '../../../../src/api/peer/peer-schemas.ts';
 import { MAX_SAMPLES, PeerState } from './peer-state.ts';
 
-const content = (sha1: string, bytesDone = 0) => ({ sha1, bytesDone }) as PeerContentView;
+const content = (sha1: string, bytesDone = 0) => ({ id: sha1, sha1, bytesDone }) as PeerContentView;
 const share = (id: number, state: ShareView['state'] = 'hashing') => ({ id, state }) as ShareView;
 
 function snapshot(told: Partial<PeerSnapshot> = {}): PeerSnapshot {

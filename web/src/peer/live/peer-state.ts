@@ -28,7 +28,7 @@ export class PeerState {
   /** The newest version of each item, for each audience. Newest first. Changes only when one is added or removed. */
   readonly contents: Signal<readonly ReadonlySignal<PeerContentView>[]> = signal([]);
   /** Like `contents`, with one for each path: the public one, or else the received one. */
-  readonly items = computed(() => this.contents.value.filter((each) => each === this.content(idOf(each.peek()))));
+  readonly items = computed(() => this.contents.value.filter((each) => each === this.content(each.peek().id)));
   /** In the order of the requests. */
   readonly shares = signal<readonly ShareView[]>([]);
   /** Contents that other machines want to send. */
@@ -147,12 +147,7 @@ export class PeerState {
   }
 }
 
-/** Identifies an item in the list, in the selection and in addresses. It outlasts new versions and restarts. */
-export function idOf({ id, sha1 }: Pick<PeerContentView, 'id' | 'sha1'>): string {
-  return id ?? sha1;
-}
-
 function keyOf(content: PeerContentView): string {
-  if (content.sentBy === undefined) return idOf(content);
-  return idOf(content) + (content.isShared ? SENT : RECEIVED);
+  if (content.sentBy === undefined) return content.id;
+  return content.id + (content.isShared ? SENT : RECEIVED);
 }

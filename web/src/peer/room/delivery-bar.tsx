@@ -8,7 +8,6 @@ import { Select } from '../../components/field.tsx';
 import { CorrectionButton } from '../deliveries/correction.tsx';
 import { countText, isEverywhere, needsAttention } from '../deliveries/delivery-words.ts';
 import { HandInCounts } from '../hand-ins/hand-in-counts.tsx';
-import { idOf } from '../live/peer-state.ts';
 import { EndDeliveryButton } from '../machines/offer-form.tsx';
 import {
   chooseDelivery,
@@ -44,7 +43,7 @@ export function DeliveryBar({
         options={[...options, { value: NO_DELIVERY, label: 'No delivery' }]}
         onChange={chooseDelivery}
       />
-      {chosen && <IconLink icon="folder" href={`/downloads/${idOf(chosen)}`} label={`Open ${chosen.name}`} />}
+      {chosen && <IconLink icon="folder" href={`/downloads/${chosen.id}`} label={`Open ${chosen.name}`} />}
       <div class="room-counts">
         {chosen && <strong>{countOfLogins(machines) ?? countText(chosen.delivery)}</strong>}
         <HandInCounts counts={handIns} isExpected={chosen?.delivery.mode === 'keep-edits'} />

@@ -10,7 +10,6 @@ import { Name } from '../../components/text.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { peer } from '../live/peer-live.ts';
-import { idOf } from '../live/peer-state.ts';
 import { leftOutWhy } from './left-out-words.ts';
 import { cancelShare, dismissShare, stopSharing } from './share-actions.ts';
 import { uploadedFolder, uploads } from './uploads.ts';
@@ -130,7 +129,7 @@ function Share({ share }: { share: ShareView }) {
       .at(-1) ?? path;
   const content = contentOf(share);
   const shared = state === 'done' && !to ? stillSharedOf(share) : undefined;
-  const leftOut = share.leftOut?.map(({ reason, why, count, paths }) => (
+  const leftOut = share.leftOut.map(({ reason, why, count, paths }) => (
     <span key={reason} class="cell-sub share-left-out">
       {to ? 'Not sent' : 'Not shared'}: <Name value={paths.join(', ')} />
       {count > paths.length && ` and ${formatCount(count - paths.length)} more`}; {leftOutWhy({ reason, why })}
@@ -144,7 +143,7 @@ function Share({ share }: { share: ShareView }) {
         {!content ? (
           <Name value={name} />
         ) : (
-          <a class="cell-link" href={`/downloads/${idOf(content)}`}>
+          <a class="cell-link" href={`/downloads/${content.id}`}>
             <Name value={name} />
           </a>
         )}
@@ -165,7 +164,7 @@ function Share({ share }: { share: ShareView }) {
         </div>
       )}
       {isWatched && (
-        <LinkButton href={`/downloads/${idOf(content)}`} size="small" icon="peers">
+        <LinkButton href={`/downloads/${content.id}`} size="small" icon="peers">
           Followers
         </LinkButton>
       )}

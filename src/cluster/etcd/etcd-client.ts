@@ -1,8 +1,10 @@
 import { randomInt } from 'node:crypto';
-import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
-import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import type { Agent, IncomingMessage } from 'node:http';
+import { finished } from 'node:stream/promises';
 import type { SecureContext } from 'node:tls';
 import { clientTls, isUntrusted } from '../../net/client-tls.ts';
+import { httpRequest, keepAliveAgent } from '../../net/http/http-client.ts';
+import { readBody } from '../../net/http/reply-body.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { TransportError } from '../transport/member-transport.ts';
 import type { Contact } from './contact.ts';
@@ -61,19 +63,17 @@ export class EtcdClient {
   #at: number;
   /** Resolves to the token of the current login. */
   #token: Promise<string> | undefined;
-  readonly #watches = new Set<{ readonly node: Node; readonly request: ClientRequest }>();
+  readonly #watches = new Set<{ readonly node: Node; readonly stop: AbortController }>();
 
   /** @throws {TransportError} EINVAL if the certificate or the key cannot be used */
   constructor(access: EtcdAccess, contact: Contact) {
     this.#access = access;
     this.#contact = contact;
     this.#at = randomInt(access.urls.length);
-    this.#nodes = access.urls.map((url) => {
-      const isSecure = new URL(url).protocol === 'https:';
-      const agent = isSecure
-        ? new HttpsAgent({ keepAlive: true, secureContext: tlsOf(access) })
-        : new HttpAgent({ keepAlive: true });
-      return { url: url.replace(/\/+$/, ''), agent, request: isSecure ? httpsRequest : httpRequest };
+    this.#nodes = access.urls.map((text) => {
+      const url = new URL(text);
+      const secureContext = url.protocol === 'https:' ? tlsOf(access) : undefined;
+      return { url: text.replace(/\/+$/, ''), agent: keepAliveAgent(url), secureContext };
     });
   }
 
@@ -125,48 +125,41 @@ export class EtcdClient {
    */
   watch<Result>(create: object, onResult: (result: Result) => void, onEnd: (reason: string) => void): () => void {
     const node = this.#nodes[this.#at];
+    const stop = new AbortController();
+    const entry = { node, stop };
     let isOver = false;
-    let entry: { readonly node: Node; readonly request: ClientRequest } | undefined;
+    const close = () => {
+      isOver = true;
+      this.#watches.delete(entry);
+      stop.abort();
+    };
     const end = (reason: string) => {
       if (isOver) return;
-      isOver = true;
-      if (entry !== undefined) {
-        this.#watches.delete(entry);
-        entry.request.destroy();
-      }
+      close();
       onEnd(reason);
     };
-    void this.#headers(node, CALL_MS).then(
-      (headers) => {
+    const follow = async () => {
+      const headers = await this.#headers(node, CALL_MS);
+      const { response } = await send(node, '/v3/watch', { create_request: create }, headers, stop.signal);
+      readLines(response, (line) => {
         if (isOver) return;
-        const request = node.request(`${node.url}/v3/watch`, { method: 'POST', agent: node.agent, headers });
-        entry = { node, request };
-        this.#watches.add(entry);
-        request.on('error', ({ message }) => end(message));
-        request.on('response', (response) => {
-          readLines(response, (line) => {
-            if (isOver) return;
-            const { result, reason } = parseResult<Result>(line);
-            if (result === undefined) end(reason);
-            else onResult(result);
-          });
-          response.on('close', () => end('the connection was closed'));
-        });
-        request.end(JSON.stringify({ create_request: create }));
-      },
-      (error: Error) => end(error.message),
-    );
-    return () => {
-      isOver = true;
-      if (entry === undefined) return;
-      this.#watches.delete(entry);
-      entry.request.destroy();
+        const { result, reason } = parseResult<Result>(line);
+        if (result === undefined) end(reason);
+        else onResult(result);
+      });
+      await finished(response).catch(() => {});
     };
+    this.#watches.add(entry);
+    void follow().then(
+      () => end(CLOSED),
+      (error: Error) => end(stop.signal.aborted ? CLOSED : error.message),
+    );
+    return close;
   }
 
   /** Ends all connections. */
   close(): void {
-    for (const { request } of this.#watches) request.destroy();
+    for (const { stop } of this.#watches) stop.abort();
     for (const { agent } of this.#nodes) agent.destroy();
   }
 
@@ -174,7 +167,7 @@ export class EtcdClient {
   #leave(node: Node): void {
     if (this.#nodes.length === 1 || this.#nodes[this.#at] !== node) return;
     this.#at = (this.#at + 1) % this.#nodes.length;
-    for (const watch of this.#watches) if (watch.node === node) watch.request.destroy();
+    for (const watch of this.#watches) if (watch.node === node) watch.stop.abort();
   }
 
   async #headers(node: Node, timeoutMs: number): Promise<Record<string, string>> {
@@ -201,8 +194,8 @@ export class EtcdClient {
 
 interface Node {
   readonly url: string;
-  readonly agent: HttpAgent;
-  readonly request: typeof httpRequest;
+  readonly agent: Agent;
+  readonly secureContext: SecureContext | undefined;
 }
 
 /** How long a node may take to respond. A transaction waits for the disks of a majority. */
@@ -215,6 +208,7 @@ export const OPTIONAL = 'optional';
 const QUOTED_CHARACTERS = 200;
 /** The server may close an idle connection at the moment when it is used again. */
 const LEAST_ATTEMPTS = 2;
+const CLOSED = 'the connection was closed';
 
 // Status codes of gRPC.
 const UNKNOWN = 2;
@@ -282,7 +276,7 @@ async function post<Reply>(
   headers: Record<string, string>,
   timeoutMs: number,
 ): Promise<Reply> {
-  const reply = await exchange(node, `/v3/${method}`, JSON.stringify(body), headers, timeoutMs);
+  const reply = await exchange(node, `/v3/${method}`, body, headers, timeoutMs);
   try {
     return parseReply(reply.text);
   } catch (error) {
@@ -297,37 +291,45 @@ interface HttpReply {
   readonly text: string;
 }
 
-/** Posts the body, or gets the page if there is none. @throws {EtcdUnreachableError} */
-function exchange(
+/** Posts the body, or gets the page if there is none. */
+function send(
   node: Node,
   path: string,
-  body: string | undefined,
+  json: object | undefined,
+  headers: Record<string, string>,
+  signal: AbortSignal,
+) {
+  const { agent, secureContext } = node;
+  const body = json && Buffer.from(JSON.stringify(json));
+  const method = body ? 'POST' : 'GET';
+  return httpRequest({ url: new URL(node.url + path) }, { signal, method, headers, body, agent, secureContext });
+}
+
+/** Returns the whole reply to `send`. @throws {EtcdUnreachableError} */
+async function exchange(
+  node: Node,
+  path: string,
+  json: object | undefined,
   headers: Record<string, string>,
   timeoutMs: number,
 ): Promise<HttpReply> {
-  return new Promise((resolve, reject) => {
-    const method = body === undefined ? 'GET' : 'POST';
-    const request = node.request(`${node.url}${path}`, { method, agent: node.agent, headers });
-    const late = setTimeout(() => request.destroy(new Error('no reply in time')), timeoutMs);
-    const fail = ({ code = '', message }: NodeJS.ErrnoException) => {
-      clearTimeout(late);
-      if (code === 'ECONNREFUSED') reject(silent(node, 'connection refused'));
-      else if (isUntrusted(code)) {
-        reject(silent(node, `its certificate is not trusted (${code}): give its authority with --etcd-ca`));
-      } else reject(silent(node, message.trim()));
-    };
-    request.on('error', fail);
-    request.on('response', (response) => {
-      const chunks: Buffer[] = [];
-      response.on('data', (chunk: Buffer) => chunks.push(chunk));
-      response.on('error', fail);
-      response.on('end', () => {
-        clearTimeout(late);
-        resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString('latin1') });
-      });
-    });
-    request.end(body);
-  });
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), timeoutMs);
+  try {
+    const { status, response } = await send(node, path, json, headers, late.signal);
+    return { status, text: (await readBody(response, Number.POSITIVE_INFINITY)).toString('latin1') };
+  } catch (error) {
+    throw silent(node, late.signal.aborted ? 'no reply in time' : reasonOf(error as Error));
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function reasonOf(error: Error): string {
+  const { code = '', message } = (error.cause ?? error) as NodeJS.ErrnoException;
+  if (code === 'ECONNREFUSED') return 'connection refused';
+  if (isUntrusted(code)) return `its certificate is not trusted (${code}): give its authority with --etcd-ca`;
+  return message.trim();
 }
 
 function silent({ url }: Node, reason: string): EtcdUnreachableError {

@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
-import { type HttpTarget, httpRequest } from './http-client.ts';
+import { ConnectionPool } from './connection-pool.ts';
+import { type HttpTarget, httpRequest, keepAliveAgent } from './http-client.ts';
 import { readBody } from './reply-body.ts';
 import { withTimeLimits } from './time-limits.ts';
 
@@ -43,6 +45,51 @@ test('a redirect is not followed unless the caller asks for that', async (t) => 
   const { status, response } = await httpRequest({ url }, { signal: t.signal, method: 'DELETE', body });
   assert.equal(status, 307);
   assert.deepEqual(await readBody(response, body.length), body);
+});
+
+test('only a GET is repeated if its kept connection breaks', async (t) => {
+  const asked: unknown[] = [];
+  const used = new Set<unknown>();
+  const { url } = await serve(t, ({ method, socket }, response) => {
+    asked.push(method);
+    if (used.has(socket)) socket.destroy();
+    else response.end();
+    used.add(socket);
+  });
+  const agent = keepAliveAgent(url);
+  const ask = async (method: string) => {
+    const { response } = await httpRequest({ url }, { signal: t.signal, method, agent });
+    await readBody(response, 0);
+  };
+  await ask('GET');
+  await ask('GET');
+  await assert.rejects(ask('POST'), { code: 'DROPPED' });
+  assert.deepEqual(asked, ['GET', 'GET', 'GET', 'POST']);
+});
+
+test('a body that cannot be read fails the request with its own error', async (t) => {
+  const { url } = await serve(t);
+  const cause = new Error('unreadable');
+  const body = { stream: new Readable({ read: () => body.stream.destroy(cause) }), length: 1 };
+  await assert.rejects(httpRequest({ url }, { signal: t.signal, method: 'POST', body }), { cause });
+});
+
+test('a server with new addresses gets new connections, and a running reply continues', async (t) => {
+  const { url, server } = await serve(t);
+  const addresses = [{ address: HOST, family: 4 }];
+  const pool = new ConnectionPool({ lookUp: async () => [...addresses] });
+  t.after(() => pool.close());
+  const guard = () => pool.routeTo(url, t.signal);
+  const reply = httpRequest({ url }, { signal: t.signal, guard });
+  const [{ socket }, response] = await once(server, 'request');
+  const first = await guard();
+  assert.equal(await guard(), first);
+  addresses.push({ address: '127.0.0.2', family: 4 });
+  assert.notEqual((await guard()).agent, first.agent);
+  server.keepAliveTimeout = 0;
+  response.end('whole');
+  assert.equal(String(await readBody((await reply).response, 100)), 'whole');
+  await once(socket, 'close');
 });
 
 for (const { drops, message } of [

@@ -1,9 +1,11 @@
-// Not built on `fetch`, which refuses some port numbers and sends more headers than some trackers accept.
+// The only HTTP client. docs/DEPENDENCIES.md says why it is built on neither `fetch` nor `undici`.
 
 import type { LookupAddress } from 'node:dns';
 import type * as Http from 'node:http';
 import type { Agent, IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, RequestOptions } from 'node:http';
 import { isIP, type Socket, type TcpSocketConnectOpts } from 'node:net';
+import { pipeline, type Readable } from 'node:stream';
+import type { SecureContext } from 'node:tls';
 import { CodedError, codeOf } from '../../runtime/coded-error.ts';
 import { withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
@@ -33,6 +35,12 @@ export interface Route {
   readonly forwarding?: { readonly path: string; readonly headers: OutgoingHttpHeaders };
 }
 
+/** A body that is read while it is sent. It cannot follow a redirect. */
+export interface StreamedBody {
+  readonly stream: Readable;
+  readonly length: number;
+}
+
 export interface HttpRequest {
   /** Also ends the body of the reply. */
   readonly signal: AbortSignal;
@@ -41,7 +49,7 @@ export interface HttpRequest {
   readonly headers?: OutgoingHttpHeaders;
   /** Further headers for the first server. No request gets them once a redirect has left its origin. */
   readonly credentials?: OutgoingHttpHeaders | undefined;
-  readonly body?: Uint8Array | undefined;
+  readonly body?: Uint8Array | StreamedBody | undefined;
   /** By default, a redirect is returned like any reply. The next server gets the same method, headers and body. */
   readonly maxRedirects?: number;
   /** Follows redirects from HTTPS to HTTP. Only for data that is verified by its hash. */
@@ -51,8 +59,12 @@ export interface HttpRequest {
    * with a `CodedError`. Without a route, the system looks up the host.
    */
   readonly guard?: (target: HttpTarget) => Promise<Route | undefined>;
-  /** Trusted CA certificates in PEM format, instead of the system's. */
-  readonly ca?: string | undefined;
+  /** From `keepAliveAgent`, for a server that needs no guard. Without one, the connection closes after the reply. */
+  readonly agent?: Agent;
+  /** Longest time without traffic in either direction, on the real clock. */
+  readonly silenceMs?: number | undefined;
+  /** From `clientTls`. By default, the system's authorities are trusted. */
+  readonly secureContext?: SecureContext | undefined;
   /** The certificate must be for the host of the URL. By default, Node takes the name from a `host` header if there is one. */
   readonly verifiesUrlHost?: boolean;
   /** Is asked for each request, and told of each reply. */
@@ -75,7 +87,8 @@ export interface HttpReply {
 
 /**
  * Sends a request over HTTP or HTTPS, and returns the reply as soon as its head has arrived, whatever its status.
- * @throws {HttpError} UNREACHABLE, UNTRUSTED, DROPPED, MALFORMED, NO_REPLY, BAD_REDIRECT; the refusal of the guard; the signal's reason
+ * @throws {HttpError} UNREACHABLE, UNTRUSTED, DROPPED, MALFORMED, NO_REPLY, TIMED_OUT, BAD_REDIRECT; the refusal of the guard; the
+ *   signal's reason
  */
 export async function httpRequest(first: HttpTarget, request: HttpRequest): Promise<HttpReply> {
   const { maxRedirects, cookies } = request;
@@ -110,6 +123,11 @@ export function httpModule({ protocol }: URL): Pick<typeof Http, 'Agent' | 'requ
   return process.getBuiltinModule(protocol === 'https:' ? 'node:https' : 'node:http');
 }
 
+/** Returns an agent that keeps its connections to a server open. Its `timeout` closes idle ones. */
+export function keepAliveAgent(url: URL, limits: Pick<Http.AgentOptions, 'timeout' | 'maxSockets'> = {}): Agent {
+  return new (httpModule(url).Agent)({ keepAlive: true, ...limits });
+}
+
 /** Returns the IP address that a URL names without a look-up. */
 export function literalAddressOf({ hostname }: URL): string | undefined {
   if (/(?:^|\.)localhost\.?$/.test(hostname)) return '127.0.0.1';
@@ -139,17 +157,17 @@ async function sendGuarded(target: HttpTarget, request: HttpRequest): Promise<An
 }
 
 function send(url: URL, route: Route | undefined, request: HttpRequest): Promise<IncomingMessage> {
-  const { signal, method, body, ca, parsing, onSocket } = request;
+  const { signal, method = 'GET', body, silenceMs, secureContext, parsing, onSocket } = request;
   const headers = { ...request.headers, ...route?.forwarding?.headers };
   const options: RequestOptions = {
     method,
     // Node adds no length to a DELETE.
     headers: { 'user-agent': USER_AGENT, ...headers, ...(body && { 'content-length': body.length }) },
-    agent: route?.agent ?? false,
+    agent: route?.agent ?? request.agent ?? false,
     ...parsing,
     ...(route?.forwarding && { path: route.forwarding.path }),
     ...(route?.addresses.length && connectingTo(route)),
-    ...(url.protocol === 'https:' && { secureContext: clientTls({ ca }) }),
+    ...(url.protocol === 'https:' && { secureContext: secureContext ?? clientTls() }),
     ...(request.verifiesUrlHost && { servername: serverNameOf(url) }),
   };
   return new Promise((resolve, reject) => {
@@ -165,10 +183,15 @@ function send(url: URL, route: Route | undefined, request: HttpRequest): Promise
     const abort = () => asked.destroy(signal.reason);
     signal.addEventListener('abort', abort);
     if (onSocket) asked.on('socket', onSocket);
+    if (silenceMs) {
+      const giveUp = () => asked.destroy(new HttpError('TIMED_OUT', `sent nothing for ${silenceMs / 1_000} seconds`));
+      asked.setTimeout(silenceMs, giveUp);
+    }
     asked.on('error', (error) => {
       // The server may have closed an idle connection just as we used it, or have left bytes of its last reply there.
       const isStale = asked.reusedSocket && /^(?:ECONNRESET|HPE_)/.test(codeOf(error) ?? '') && !isAnswered;
-      if (isStale) resolve(send(url, route, request));
+      // Any other request may have had its effect already.
+      if (isStale && method === 'GET') resolve(send(url, route, request));
       else reject(error);
     });
     asked.on('close', () => {
@@ -176,7 +199,11 @@ function send(url: URL, route: Route | undefined, request: HttpRequest): Promise
       // If the server switches to another protocol, Node closes the connection and reports nothing else.
       if (!isAnswered) reject(new HttpError('NO_REPLY', 'closed the connection without a reply'));
     });
-    asked.end(body);
+    if (body && 'stream' in body) {
+      // The request would only report that it was aborted.
+      body.stream.once('error', reject);
+      pipeline(body.stream, asked, () => {});
+    } else asked.end(body);
   });
 }
 

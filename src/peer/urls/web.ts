@@ -4,11 +4,11 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { unescape as decodeLeniently } from 'node:querystring';
 import { addressKind, isIpv4LinkLocal, isOwnAddress } from '../../net/address-kind.ts';
+import { ConnectionPool } from '../../net/http/connection-pool.ts';
 import type { Cookies } from '../../net/http/cookies.ts';
 import { type HttpTarget, httpRequest, literalAddressOf, type Route } from '../../net/http/http-client.ts';
 import { HttpError, TunnelError } from '../../net/http/http-error.ts';
 import { isSocks, proxyFor, routeThrough } from '../../net/http/proxy.ts';
-import { RecentConnections } from '../../net/http/recent-connections.ts';
 import { MAX_HEAD_BYTES, tidyNextReply } from '../../net/http/tidy-head.ts';
 import { checkAddresses } from '../swarm/web/web-client.ts';
 import { asWebError, WebError } from '../swarm/web/web-error.ts';
@@ -70,10 +70,12 @@ type Variables = Parameters<typeof proxyFor>[1];
 
 /** As many as curl follows. */
 const MAX_REDIRECTS = 50;
+/** An idle connection counts against the limit of some servers. */
+const IDLE_MS = 1_000;
 const PARSING = { insecureHTTPParser: true, maxHeaderSize: MAX_HEAD_BYTES };
 
 export function realWeb(variables: Variables = process.env): Web {
-  const connections = new RecentConnections();
+  const connections = new ConnectionPool({ idleMs: IDLE_MS });
   return async (address, headers, signal, extras = {}) => {
     const url = new URL(address.url);
     const request = { ...extras, headers, signal, connections };
@@ -89,7 +91,7 @@ type ProxyOf = (url: URL) => URL | undefined;
 interface Request extends WebExtras {
   readonly headers: Record<string, string>;
   readonly signal: AbortSignal;
-  readonly connections: RecentConnections;
+  readonly connections: ConnectionPool;
 }
 
 interface Attempt extends Readonly<Trace> {

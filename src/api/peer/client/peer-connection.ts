@@ -1,8 +1,12 @@
-import { Agent, type IncomingMessage, request } from 'node:http';
-import { pipeline, type Readable } from 'node:stream';
+import type { Agent, IncomingMessage } from 'node:http';
+import type { Readable } from 'node:stream';
 import type { z } from 'zod';
+import { httpRequest, keepAliveAgent } from '../../../net/http/http-client.ts';
+import { HttpError } from '../../../net/http/http-error.ts';
+import { readBody } from '../../../net/http/reply-body.ts';
 import { EventTooLongError, readEvents, type ServerSentEvent } from '../../../net/http/server-sent-events.ts';
 import { closedError, PeerError } from '../../../peer/control/peer-error.ts';
+import { codeOf } from '../../../runtime/coded-error.ts';
 import { ErrorSchema } from '../../schemas.ts';
 
 /** Longer than the peer lets a request be silent, so this only ends the wait for a peer that hangs. */
@@ -29,12 +33,13 @@ export interface Asking {
 export class PeerConnection {
   readonly #port: number;
   readonly #token: string | undefined;
-  readonly #agent = new Agent({ keepAlive: true, maxSockets: MAX_CONNECTIONS, timeout: IDLE_MS });
+  readonly #agent: Agent;
   readonly #closing = new AbortController();
 
   constructor(port: number, token?: string) {
     this.#port = port;
     this.#token = token;
+    this.#agent = keepAliveAgent(this.#urlOf(''), { maxSockets: MAX_CONNECTIONS, timeout: IDLE_MS });
   }
 
   /** @param path below `/api/v1` */
@@ -50,10 +55,10 @@ export class PeerConnection {
   async bytes(method: string, path: string, asking: Asking = {}): Promise<Buffer> {
     const signal = this.#signal(asking.signal);
     try {
-      return await whole(await this.#open(method, path, asking, signal));
+      return await readBody(await this.#open(method, path, asking, signal), MAX_REPLY_BYTES);
     } catch (error) {
       signal.throwIfAborted();
-      throw explained(error);
+      throw this.#explained(error, asking);
     }
   }
 
@@ -63,7 +68,7 @@ export class PeerConnection {
       const reply = await this.#open('GET', path, {}, this.#signal(stop));
       yield* readEvents(reply.setEncoding('utf8'), MAX_REPLY_BYTES);
     } catch (error) {
-      throw explained(error);
+      throw this.#explained(error, {});
     }
   }
 
@@ -76,34 +81,38 @@ export class PeerConnection {
     return signal ? AbortSignal.any([signal, this.#closing.signal]) : this.#closing.signal;
   }
 
-  /** Resolves with a successful reply. It uses no `fetch`, which refuses some port numbers. */
-  async #open(
-    method: string,
-    path: string,
-    { body, file, isSlow, silenceMs = SILENCE_MS }: Asking,
-    signal: AbortSignal,
-  ): Promise<IncomingMessage> {
-    signal.throwIfAborted();
-    const json = body && Buffer.from(JSON.stringify(body));
+  #urlOf(path: string): URL {
+    return new URL(`http://127.0.0.1:${this.#port}/api/v1${path}`);
+  }
+
+  /** Resolves with a successful reply. */
+  async #open(method: string, path: string, asking: Asking, signal: AbortSignal): Promise<IncomingMessage> {
+    const { file, isSlow } = asking;
+    const json = asking.body && Buffer.from(JSON.stringify(asking.body));
+    const body = file ? { stream: file.bytes, length: file.size } : json;
     const headers = {
       ...(this.#token !== undefined && { authorization: `Bearer ${this.#token}` }),
-      ...(json && { 'content-type': 'application/json', 'content-length': json.length }),
-      ...(file && { 'content-type': 'application/octet-stream', 'content-length': file.size }),
+      ...(body && { 'content-type': file ? 'application/octet-stream' : 'application/json' }),
     };
-    const target = { host: '127.0.0.1', port: this.#port, path: `/api/v1${path}` };
-    const reply = await new Promise<IncomingMessage>((resolve, reject) => {
-      const asked = request({ ...target, method, headers, agent: this.#agent, signal }, resolve);
-      asked.setTimeout(isSlow ? 0 : silenceMs, () => {
-        const message = `the peer on port ${this.#port} has not answered for ${silenceMs / 1_000} seconds; restart it`;
-        asked.destroy(new PeerError('NO_ANSWER', message));
-      });
-      asked.on('error', reject);
-      if (file) pipeline(file.bytes, asked, (error) => error && reject(error));
-      else asked.end(json);
-    });
-    if (reply.statusCode! < 300) return reply;
-    const { code, message, ...details } = parsed(ErrorSchema, (await whole(reply)).toString()).error;
+    const silenceMs = isSlow ? undefined : (asking.silenceMs ?? SILENCE_MS);
+    const request = { signal, method, headers, body, agent: this.#agent, silenceMs };
+    const { status, response } = await httpRequest({ url: this.#urlOf(path) }, request);
+    if (status < 300) return response;
+    const refusal = await readBody(response, MAX_REPLY_BYTES);
+    const { code, message, ...details } = parsed(ErrorSchema, refusal.toString()).error;
     throw Object.assign(new PeerError(code, message), details);
+  }
+
+  #explained(error: unknown, { silenceMs = SILENCE_MS }: Asking): unknown {
+    if (error instanceof EventTooLongError) return badReply(error);
+    if (!(error instanceof HttpError)) return isEnd(error) ? closedError() : error;
+    if (error.code === 'TIMED_OUT') {
+      const message = `the peer on port ${this.#port} has not answered for ${silenceMs / 1_000} seconds; restart it`;
+      return new PeerError('NO_ANSWER', message);
+    }
+    if (isEnd(error.cause)) return closedError();
+    // The cause may be a file that cannot be read.
+    return error.code === 'UNREACHABLE' ? error.cause : badReply(error);
   }
 }
 
@@ -116,21 +125,8 @@ export function parsed<Schema extends z.ZodType>(schema: Schema, json: string): 
   }
 }
 
-async function whole(reply: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of reply) {
-    length += chunk.length;
-    if (length > MAX_REPLY_BYTES) throw badReply();
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
-}
-
-function explained(error: unknown): unknown {
-  const { code = '' } = error as NodeJS.ErrnoException;
-  if (code.startsWith('HPE_') || error instanceof EventTooLongError) return badReply(error);
-  return ['ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(code) ? closedError() : error;
+function isEnd(error: unknown): boolean {
+  return ['ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(codeOf(error) ?? '');
 }
 
 function badReply(cause?: unknown): PeerError {

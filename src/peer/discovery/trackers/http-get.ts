@@ -1,3 +1,4 @@
+import { clientTls } from '../../../net/client-tls.ts';
 import { type HttpTarget, httpRequest } from '../../../net/http/http-client.ts';
 import { HttpError, type HttpErrorCode } from '../../../net/http/http-error.ts';
 import { decompress, readBody } from '../../../net/http/reply-body.ts';
@@ -51,7 +52,8 @@ export async function httpGet(url: string, options: HttpGetOptions): Promise<Htt
       return addresses && { addresses };
     };
     const credentials = token === undefined ? undefined : { authorization: `Bearer ${token}` };
-    const request = { signal, headers: HEADERS, credentials, maxRedirects: MAX_REDIRECTS, guard, ca };
+    const secureContext = ca === undefined ? undefined : clientTls({ ca });
+    const request = { signal, headers: HEADERS, credentials, maxRedirects: MAX_REDIRECTS, guard, secureContext };
     const { status, response } = await httpRequest({ url: first }, request);
     const body = await readBody(response, maxBytes);
     const encoding = response.headers['content-encoding'] ?? 'identity';

@@ -21,7 +21,7 @@ export class WebClient {
   readonly #pool: ConnectionPool;
 
   constructor(lookUp?: LookUp) {
-    this.#pool = new ConnectionPool(lookUp);
+    this.#pool = new ConnectionPool({ lookUp, looksUpOnce: true });
   }
 
   /**

@@ -39,7 +39,7 @@ export const neighbourMessages: Target = {
       port: random.integer(0, 65_535),
       has: anyList(random, 3, sha1),
       wants: anyList(random, 3, sha1),
-      [random.pick(['known', 'called', 'older', 'gone'])]: senders(),
+      [random.pick(['known', 'called', 'gone'])]: senders(),
       isRepeat: random.chance(0.5),
       ...firstThatFit(anyList(random, 8, content), 300),
     });

@@ -57,8 +57,8 @@ export function formatAnnounceShape({ path, keyField, actionField }: AnnounceSha
 
 /**
  * Returns a function like `parseTrackerTarget` that also knows these shapes, and the scrape URLs that clients derive
- * from them. It turns the passkey into the field `passkey`, so everything after it, including a master of an older
- * release, sees a usual query. A field that one shape names is read at all paths.
+ * from them. It turns the passkey into the field `passkey`, so everything after it sees a usual query.
+ * A field that one shape names is read at all paths.
  * @throws {AnnounceShapeError}
  */
 export function targetParser(texts: readonly string[] = []): TargetParser {

@@ -25,7 +25,7 @@ export interface BlobStatus {
   /** The SHA-256 of the manifest that it passes on, 64 digits. */
   readonly manifest: string | undefined;
   readonly seeksManifest: boolean;
-  /** True if it lacks a manifest of which it has heard. Releases up to 0.4.0 say that only during a visit. */
+  /** True if it lacks a manifest of which it has heard. */
   readonly missesManifest?: boolean;
   /** True if it claims to share the content from its own files. */
   readonly isOrigin: boolean;

@@ -8,7 +8,7 @@ export interface ListLimits {
 }
 
 export const LIST_LIMITS: ListLimits = { files: 2_000_000, bytes: 256 * 1024 * 1024 };
-/** Releases up to 0.6.0 refuse a longer list. */
+/** For a list that the user has not asked for, such as that of a preview. Pad files never push a list beyond it. */
 export const SHORT_LIST_LIMITS: ListLimits = { files: 200_000, bytes: 16 * 1024 * 1024 };
 
 export function isWithin(limits: ListLimits, { files, bytes }: ListLimits): boolean {

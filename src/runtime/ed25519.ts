@@ -23,7 +23,7 @@ function privateKey(secret: Uint8Array): KeyObject {
   try {
     return createPrivateKey({ key: Buffer.from(secret), format: 'raw-private', asymmetricKeyType: 'ed25519' });
   } catch {
-    // Older releases of Node take only encoded keys. Decoding one takes longer than signing with it.
+    // Older versions of Node take only encoded keys. Decoding one takes longer than signing with it.
     return createPrivateKey({ key: Buffer.concat([PRIVATE_KEY, secret]), format: 'der', type: 'pkcs8' });
   }
 }

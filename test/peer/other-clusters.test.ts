@@ -12,7 +12,7 @@ import {
 } from '../harness/start-swarmkeeper.ts';
 import { asking, formatGroup, type TestGroup, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { programOf, releasesFrom } from '../upgrades/releases.ts';
+import { LAST_RELEASE, programOf } from '../upgrades/releases.ts';
 import { Stage } from './stage.ts';
 
 describe('two clusters on one port', { concurrency: 2 }, () => {
@@ -65,15 +65,13 @@ describe('two clusters on one port', { concurrency: 2 }, () => {
     assert.equal(JSON.parse(stdout).cluster, 'theirs');
   });
 
-  for (const release of releasesFrom('0.1.0')) {
-    test(`a command recognizes a cluster of release ${release.version} by its name`, async () => {
-      await using old = await startSwarmkeeper({ program: await programOf(release) });
-      const { cluster, group } = old.network;
-      await using _ = await startCluster('theirs', group);
-      const place = { group, interfaces: ['127.0.0.1'], name: cluster, patienceMs: DEADLINE_MS };
-      assert.deepEqual(await findTracker(place), { host: '127.0.0.1', port: old.clientPort });
-    });
-  }
+  test('a command recognizes a cluster of the last release by its name', async () => {
+    await using old = await startSwarmkeeper({ program: await programOf(LAST_RELEASE) });
+    const { cluster, group } = old.network;
+    await using _ = await startCluster('theirs', group);
+    const place = { group, interfaces: ['127.0.0.1'], name: cluster, patienceMs: DEADLINE_MS };
+    assert.deepEqual(await findTracker(place), { host: '127.0.0.1', port: old.clientPort });
+  });
 
   test('a peer says that it uses a new cluster of the same name, and returns to its own', async (t) => {
     const { group } = testNetwork();

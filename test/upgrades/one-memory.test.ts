@@ -37,29 +37,5 @@ for (const release of [releaseOf('0.3.0')]) {
       await followInBackground(3);
       await stage.assertSame('lesson', 'in/lesson');
     });
-
-    test('`stop` ends the peer of that release', async (t) => {
-      await using peers = await mixedPeers(t, release);
-      const peer = peers.run('old', 'peer', '--api-port', '0');
-      await peer.until('its start', () => peer.stdout.includes('"listening"'));
-      peers.upgrade();
-      const { code, stdout } = await peers.control('old', 'stop').ended();
-      assert.deepEqual([code, (await peer.ended()).code], [0, 0]);
-      assert.match(stdout, /give its labels and key again/);
-    });
-
-    test('a machine with that release ignores an offer to follow, and the sender says so', async (t) => {
-      await using peers = await mixedPeers(t, release);
-      const { stage } = peers;
-      writeFileSync(stage.path('key'), formatMemberKey(generateMemberKey()));
-      const key = ['--key-file', stage.path('key')];
-      for (const age of ['old', 'new'] as const)
-        peers.run(age, 'peer', '--api-port', '0', '--downloads', stage.path(`in-${age}`), ...key);
-      await stage.write('lesson/task', 100);
-      const teacher = stage.run('share', stage.path('lesson'), '--watch', '--to', 'all', ...key);
-      await teacher.until('the warning', () => teacher.stderr.includes('cannot be asked to follow'));
-      await waitFor('the copy', () => existsSync(stage.path('in-new/lesson/task')));
-      assert.deepEqual(readdirSync(stage.path('in-old')), []);
-    });
   });
 }

@@ -4,9 +4,9 @@ import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { PEER_FILE } from '../../src/peer/base/peer-file.ts';
 import { PeerDatabase } from '../../src/peer/store/database.ts';
-import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { bytesOf, doneOf, listed, Stage } from '../peer/stage.ts';
+import { DIRECTIONS } from './mixed-peers.ts';
 import { LAST_RELEASE, programOf, type Release, releaseOf, releasesFrom } from './releases.ts';
 
 const MIB = 2 ** 20;
@@ -55,39 +55,40 @@ function readerOf(file: string): (moved?: Record<string, string>) => Record<stri
 }
 
 for (const release of releasesFrom('0.1.0')) {
-  // In CI, new peers meet only the oldest tracker, which differs most.
-  const ages = release === LAST_RELEASE ? ['new', ...inSoak('old')] : ['old', 'new'];
-  for (const age of ages) {
-    test(`peers of ${release.version} and new ones exchange files by name through the ${age} tracker`, async (t) => {
-      const old = await programOf(release);
-      const programs = { old: old, new: SWARMKEEPER };
-      await using tracker = await startSwarmkeeper({ program: programs[age] });
-      const stage = await Stage.open(t, tracker);
-      for (const [from, to] of [
-        ['old', 'new'],
-        ['new', 'old'],
-      ]) {
-        const name = `from-${from}`;
-        await stage.write(`${name}/task.txt`, MIB);
-        await using share = start(stage, programs[from], from, 'share', stage.path(name));
-        const seeding = await share.until('it seeds', () => share.jsonLines.find(({ event }) => event === 'seeding'));
-        await listed(tracker, [seeding]);
-        await using get = start(stage, programs[to], to, 'get', name, '-o', stage.path('out'), '--no-seed');
-        doneOf(await get.ended());
-        await stage.assertSame(name, `out/${name}`);
-      }
-    });
-  }
-
-  test(`an empty file that ${release.version} shares arrives`, async (t) => {
+  test(`peers of ${release.version} and new ones exchange a folder by magnet link and by torrent file`, async (t) => {
+    const programs = { old: await programOf(release), new: SWARMKEEPER };
     const stage = await Stage.open(t);
-    await stage.write('empty.txt', 0);
-    await using share = start(stage, await programOf(release), 'old', 'share', stage.path('empty.txt'));
-    const { sha1, port } = await share.until('it seeds', () =>
-      share.jsonLines.find(({ event }) => event === 'seeding'),
-    );
-    await stage.get(String(sha1), 'out', '--peer', `127.0.0.1:${port}`);
-    await stage.assertSame('empty.txt', 'out/empty.txt');
+    for (const [from, to] of DIRECTIONS) {
+      const name = `from-${from}`;
+      await stage.write(`${name}/task.txt`, 2 * MIB);
+      await stage.write(`${name}/notes.txt`, 1_000);
+      const torrents = stage.path(`${name}-torrents`);
+      await using share = start(stage, programs[from], from, 'share', stage.path(name), '--torrents', torrents);
+      const { magnet, port } = await share.printed('it seeds', ({ event }) => event === 'seeding');
+      const [torrent] = globSync(`${torrents}/*.torrent`);
+      for (const [out, source] of Object.entries({ magnet, torrent })) {
+        const options = ['-o', stage.path(out), '--no-seed', '--peer', `127.0.0.1:${port}`];
+        await using get = start(stage, programs[to], `${to}-${out}`, 'get', String(source), ...options);
+        doneOf(await get.ended());
+        await stage.assertSame(name, `${out}/${name}`);
+      }
+    }
+  });
+}
+
+for (const [trackerAge, peerAge] of DIRECTIONS) {
+  test(`${peerAge} peers find a file by its name through the ${trackerAge} tracker`, async (t) => {
+    const programs = { old: await programOf(LAST_RELEASE), new: SWARMKEEPER };
+    await using tracker = await startSwarmkeeper({ program: programs[trackerAge] });
+    const stage = await Stage.open(t, tracker);
+    const run = (command: string, ...args: string[]) =>
+      start(stage, programs[peerAge], command, command, ...args, '--no-local-discovery');
+    await stage.write('lesson/task.txt', MIB);
+    await using share = run('share', stage.path('lesson'));
+    await listed(tracker, [await share.printed('it seeds', ({ event }) => event === 'seeding')]);
+    await using get = run('get', 'lesson', '-o', stage.path('out'), '--no-seed');
+    doneOf(await get.ended());
+    await stage.assertSame('lesson', 'out/lesson');
   });
 }
 

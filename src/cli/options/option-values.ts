@@ -149,7 +149,7 @@ const RATE_UNITS: ReadonlyMap<string, number> = new Map(
 
 /**
  * Parses a rate such as `500`, `10M`, `1.5 MiB/s` or `80Mbit`. A number alone means KiB per second.
- * @returns whole KiB per second, because the result is saved and parsed again, also by earlier releases
+ * @returns whole KiB per second, because the result is saved and parsed again
  */
 export function kibPerSecond(value: string): number {
   const text = /^\d+$/.test(value) ? `${value}K` : value.trim().replace(/bps$/, 'bit');

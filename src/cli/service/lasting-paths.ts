@@ -3,8 +3,8 @@
 //   installer   real path                                                 path that outlasts an upgrade
 //   Homebrew    PREFIX/Cellar/node@24/24.9.0/bin/node                     PREFIX/opt/node@24/bin/node
 //   snap        /snap/node/11560/bin/node                                 /snap/node/current/bin/node
-//   pnpm 10     HOME/global/5/.pnpm/swarmkeeper@0.4.0/.../swarmkeeper     the script HOME/swarmkeeper
-//   pnpm 11, 12 HOME/store/v11/links/@/swarmkeeper/0.4.0/.../swarmkeeper  the script HOME/bin/swarmkeeper
+//   pnpm 10     HOME/global/5/.pnpm/swarmkeeper@1.2.3/.../swarmkeeper     the script HOME/swarmkeeper
+//   pnpm 11, 12 HOME/store/v11/links/@/swarmkeeper/1.2.3/.../swarmkeeper  the script HOME/bin/swarmkeeper
 
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';

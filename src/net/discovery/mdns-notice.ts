@@ -24,8 +24,8 @@ export interface Notice {
   readonly id: Uint8Array;
   readonly data: Uint8Array;
   /**
-   * The sender's IPv4 address, which exposes a copy that a router has reflected from another network. Release 0.3.0
-   * sends none. Or its IPv6 address, if it listens on only one: the datagram itself comes from its link-local address.
+   * The sender's IPv4 address, which exposes a copy that a router has reflected from another network. Or its
+   * IPv6 address, if it listens on only one: the datagram itself comes from its link-local address.
    */
   readonly address?: string | undefined;
 }

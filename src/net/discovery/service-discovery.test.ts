@@ -93,7 +93,7 @@ test('shortens a long name to whole characters', () => {
   assert.equal(servicesIn(recordsOf(reply as Uint8Array), SERVICE.type)[0].name, 'é'.repeat(31));
 });
 
-test('reads the reply of release 0.2.0', () => {
+test('reads a recorded reply', () => {
   const reply =
     'AACEAAABAAQAAAAAAl94BF91ZHAFbG9jYWwAAAwAAQJfeARfdWRwBWxvY2FsAAAMAAEAAAAKABEBYQJfeARfdWRwBWxvY2FsAAFhAl94BF91ZHAFbG9jYWwAACEAAQAAAAoADwAAAAAbOQFhBWxvY2FsAAFhAl94BF91ZHAFbG9jYWwAABAAAQAAAAoACAdncm91cD0xAWEFbG9jYWwAAAEAAQAAAAoABMAAAgE=';
   assert.deepEqual(servicesIn(recordsOf(Buffer.from(reply, 'base64')), SERVICE.type), [

@@ -2,7 +2,7 @@ import { getSystemErrorName } from 'node:util';
 import koffi from 'koffi';
 import { markAsNative } from '../../runtime/threads/native-threads.ts';
 
-// The only way to the functions of the C library. A function may be missing there (musl, old releases), or in the kernel (old
+// The only way to the functions of the C library. A function may be missing there (musl, old versions), or in the kernel (old
 // releases, the filters of containers). Both look the same to callers: the call fails with ENOSYS, and they take another way.
 // Importing this file fails if koffi has no binary for this system.
 

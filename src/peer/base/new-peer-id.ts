@@ -2,7 +2,7 @@ import { programVersion } from '../../runtime/program-version.ts';
 import type { RandomSource } from '../../runtime/random-source.ts';
 
 /**
- * Returns a random peer ID of 20 bytes that names this client and its version, such as `-Sk0200-` for 0.2.0 (BEP 20).
+ * Returns a random peer ID of 20 bytes that names this client and its version, such as `-Sk1230-` for 1.2.3 (BEP 20).
  */
 export function newPeerId(random: RandomSource): Uint8Array {
   const numbers = programVersion().split(/\D/, 3).map(Number);

@@ -196,7 +196,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#loop.desired.mode === 'preview';
   }
 
-  /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
+  /** When it was added, Unix time in milliseconds; undefined if that is not recorded. */
   get addedMs(): number | undefined {
     return this.#download ? this.#download.added : this.#addedMs;
   }
@@ -242,7 +242,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return fallbackPublicationOf(this, this.#sources.pathKeys, this.#options.sharedMs !== undefined);
   }
 
-  /** Undefined if it comes from other clients or earlier releases, and until a peer has named it. */
+  /** Undefined if it comes from other clients, and until a peer has named it. */
   get version(): Version | undefined {
     return this.versions.known.current;
   }

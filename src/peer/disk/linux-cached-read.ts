@@ -23,7 +23,7 @@ export function readCached(fd: number, into: Uint8Array, offset: number): number
   const count = preadv2(fd, vector, 1, offset, RWF_NOWAIT);
   if (count >= 0) return count;
   const error = callError('preadv2');
-  // Older releases of musl lack the call, and many file systems lack the flag. What `isCached` has promised must still be readable.
+  // Older versions of musl lack the call, and many file systems lack the flag. What `isCached` has promised must still be readable.
   if (error.code !== 'EAGAIN' && isCached(fd, offset, into.length)) return readSync(fd, into, 0, into.length, offset);
   throw error;
 }

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
-import { convertFormerJobs } from './migrations/former-jobs.ts';
-import { importJobs } from './migrations/json-jobs.ts';
 import { PeerDatabase } from './database.ts';
 import { BUSY_MS, CONTENT_TABLES, FILE_TABLES, NEW_KEY } from './database-format.ts';
+import { convertFormerJobs } from './migrations/former-jobs.ts';
+import { importJobs } from './migrations/json-jobs.ts';
 import { keyOfEntries, type StoredDownload } from './stored-downloads.ts';
 
 /**

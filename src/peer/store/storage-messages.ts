@@ -238,7 +238,7 @@ export interface OpenedContent extends FoundChunks {
   readonly notCopied: readonly NotCopiedGroup[] | undefined;
   /** Files that the user does not want, as a bit field of their indexes. */
   readonly unwanted: Uint8Array;
-  /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
+  /** When it was added, Unix time in milliseconds; undefined if that is not recorded. */
   readonly added: number | undefined;
   /** Whether the user shares it from their own files. */
   readonly isShared: boolean;

@@ -78,7 +78,7 @@ export class Download implements DownloadStatus {
   readonly sha1: string;
   /** Name of its file or folder on this disk. */
   readonly savedAs: string;
-  /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
+  /** When it was added, Unix time in milliseconds; undefined if that is not recorded. */
   readonly added: number | undefined;
   readonly isShared: boolean;
   readonly isOrigin: boolean;

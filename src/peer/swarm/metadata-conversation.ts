@@ -49,11 +49,6 @@ const HANDLED = [UT_METADATA, SK_BLOBS, SK_NEIGHBOURS];
 const HANDLED_NUMBERS = new Set(HANDLED.map((name) => OUR_NUMBERS.get(name)!));
 /** Some peers decide by our first extended handshake whether they use peer exchange. */
 const NAMED = [...HANDLED, UT_PEX];
-/**
- * The peer IDs of releases 0.1.0 and 0.2.0. They need no list of pieces. For an empty content, they take "have none"
- * for "have all", and close the connection as one between two seeders.
- */
-const WANTS_NO_LIST = /^-Sk0[12]00-/;
 const NOT_OFFERED = 'the peer does not offer the file list';
 const WRONG_METADATA = 'the peer sent a wrong file list';
 
@@ -237,7 +232,7 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
     }
     if (this.link.incoming) this.#sendHandshake();
     // BEP 6 requires a list of pieces, immediately after the handshake.
-    if (features.fast && !WANTS_NO_LIST.test(String.fromCharCode(...peerId))) this.#out.signal(HAVE_NONE);
+    if (features.fast) this.#out.signal(HAVE_NONE);
     if (features.extended) this.#sayHello();
     else this.#begin({ extensions: new Map() });
   }

@@ -7,7 +7,7 @@ const all = [
   { sha1: `abcdef01${'0'.repeat(32)}`, name: 'notes', savedAs: 'notes', folder: '/a' },
   { sha1: `abcdef02${'0'.repeat(32)}`, name: 'notes', savedAs: 'notes (2)', folder: '/a' },
   { sha1: '1'.repeat(40), name: 'café', savedAs: null, folder: '/b' },
-] as ContentStatus[];
+].map((content) => ({ id: content.sha1, ...content })) as ContentStatus[];
 const chosen = (...texts: string[]) => chosenEntries(all, texts).map(({ contents }) => all.indexOf(contents[0]));
 
 test('finds contents by name, path and the beginning of the sha1, each once', () => {

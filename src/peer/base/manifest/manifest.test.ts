@@ -181,7 +181,7 @@ describe('A manifest', () => {
     assert.throws(() => parseWith({ folders: Array(MAX_TREE_ENTRIES).fill(folder('')) }), { code: 'TOO_LARGE' });
   });
 
-  it('has room for one more chunk with each file beyond the limit of older releases', () => {
+  it('has room for one more chunk with each file beyond the limit of a short list', () => {
     const short = SHORT_LIST_LIMITS.files;
     const withFiles = (count: number) => {
       const entries = Array.from({ length: count }, (_, i) => ({

@@ -7,14 +7,14 @@ import { Scope } from '../../../runtime/scope.ts';
 import { httpGet } from '../trackers/http-get.ts';
 import { listNamed } from './cluster-api.ts';
 
-test('finds a name in the pages of a release that lists all contents, and refuses pages that never end', async () => {
+test('collects all pages for a name, and refuses pages that never end', async () => {
   const first = '1'.repeat(40);
   const second = '2'.repeat(40);
-  const counts = { size: 1, seeders: 1, leechers: 0, completed: 0 };
+  const counts = { size: 1, seeders: 1, leechers: 0, completed: 0, sharedAt: null };
   let last: string | null = null;
   await using server = createServer(({ url }, response) => {
     const [sha1, next] = url!.includes(`after=${first}`) ? [second, last] : [first, first];
-    response.end(JSON.stringify({ contents: ['film', 'other'].map((name) => ({ sha1, name, ...counts })), next }));
+    response.end(JSON.stringify({ contents: [{ sha1, name: 'film', ...counts }], next }));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const instance = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };

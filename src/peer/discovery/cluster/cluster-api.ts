@@ -44,7 +44,7 @@ export interface ListedContent {
   readonly completed: number;
   /** When it was shared, Unix time in milliseconds; null if the cluster does not know. */
   readonly sharedAt: number | null;
-  /** Only when asked by name: the key that published it first, 64 digits. Release 0.2.0 does not tell it. */
+  /** Only when asked by name: the key that published it first, 64 digits. */
   readonly publisher?: string | undefined;
   /** Only for contents that peers in this network have: see `NearbyContent`. */
   readonly sharedBy?: readonly string[];
@@ -52,19 +52,17 @@ export interface ListedContent {
 }
 
 /**
- * Returns at least the contents with this name or, if there are none, those whose names start with it. Releases 0.1.0
- * and 0.2.0 list all contents. Their `search` is no substitute, because it may be too old to know the newest version of
- * a content. If an instance dies between pages, another one continues.
+ * Returns the contents with this name or, if there are none, those whose names start with it. If an instance dies between
+ * pages, another one continues.
  * @throws {TrackerError} like `findContents`; AMBIGUOUS_NAME if very many names start with it
  */
 export async function listNamed(finder: InstanceFinder, typed: string): Promise<ListedContent[]> {
-  const wanted = typed.normalize();
   const found: ListedContent[] = [];
-  const name = typed.length > MAX_CONTENT_NAME_BYTES ? wanted : typed;
+  const name = typed.length > MAX_CONTENT_NAME_BYTES ? typed.normalize() : typed;
   if (name === '' || name.length > MAX_CONTENT_NAME_BYTES) return found;
   for (let after: string | undefined; ; ) {
     const { contents, next } = await ask(finder, pathOf({ limit: PAGE, name, after }), PAGE_SCHEMA);
-    found.push(...contents.filter((each) => each.name?.normalize().startsWith(wanted)));
+    found.push(...contents);
     if (next === null) return found;
     // Without this check, a wrong reply could make us request the same page forever.
     if (next <= (after ?? '')) {
@@ -85,7 +83,7 @@ export interface ContentsQuery {
   readonly after?: string | undefined;
   /** At most PAGE. */
   readonly limit: number;
-  /** Accepts an older list from a large tracker. Releases up to 0.6.0 ignore it. */
+  /** Accepts an older list from a large tracker. */
   readonly stale?: boolean | undefined;
 }
 
@@ -188,8 +186,7 @@ const PAGE_SCHEMA = z.object({
         seeders: count,
         leechers: count,
         completed: count,
-        // Missing in release 0.1.0.
-        sharedAt: z.number().nullable().default(null),
+        sharedAt: z.number().nullable(),
         publisher: z
           .string()
           .regex(/^[0-9a-f]{64}$/)

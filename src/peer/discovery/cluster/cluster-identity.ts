@@ -12,8 +12,6 @@ export const IDENTITY_TIMEOUT_MS = 2_000;
  */
 export const IDENTITY_TRIES = 5;
 const MAX_IDENTITY_BYTES = 64 * 1024;
-/** Releases 0.1.0 and 0.2.0 have only the second route. It has no ID, and they may refuse it to strangers. */
-const ROUTES = ['/api/v1/identity', '/api/v1/settings'];
 
 /** Which cluster a tracker belongs to. A field is missing if the tracker does not say it. */
 export interface ClusterIdentity {
@@ -41,10 +39,8 @@ export async function askIdentity(
     follow: refuseRedirect,
   };
   try {
-    for (const route of ROUTES) {
-      const { status, body } = await machine.httpGet(`http://${authority(host, port)}${route}`, options);
-      if (status === 200) return parseIdentity(body);
-    }
+    const { status, body } = await machine.httpGet(`http://${authority(host, port)}/api/v1/identity`, options);
+    if (status === 200) return parseIdentity(body);
   } catch (error) {
     if (signal.aborted) throw stopped(signal);
     if (!(error instanceof TrackerError)) throw error;

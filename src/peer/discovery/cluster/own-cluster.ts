@@ -166,11 +166,9 @@ export class OwnCluster {
   }
 }
 
-/**
- * Two clusters count as the same unless something shows that they differ, because trackers of older releases say less.
- */
+/** Two clusters count as the same unless something shows that they differ, because the user may have given only a name. */
 function kinship(known: ClusterIdentity, found: ClusterIdentity): 'same' | 'namesake' | 'stranger' {
-  // The known cluster may have been upgraded.
+  // The known cluster may have been unreachable by HTTP until now.
   if (known.name === undefined && found.name !== undefined) return 'namesake';
   if (known.name !== found.name) return 'stranger';
   return known.id === undefined || found.id === undefined || known.id === found.id ? 'same' : 'namesake';

@@ -143,19 +143,6 @@ test('quick liars never silence the publisher, and a copy only twice', async (t)
   assert.ok(peers.has(copy.endpoint));
 });
 
-test('the answer of a release that introduces nobody counts for the asker, and silences nobody', async (t) => {
-  const { one, crowd, pass } = await room(t);
-  const [older, leecher] = crowd;
-  leecher.add('film', { left: 1, isServed: () => true });
-  older.mdns.on(
-    'sha1',
-    ({ kind, answer }) => kind === 'question' && answer(encodeNeighbourMessage({ port: PEER_PORT, has: FILM })),
-  );
-  const { peers } = one.add('film', WANTED);
-  await pass(3_000);
-  assert.deepEqual([...peers], [older.endpoint, leecher.endpoint]);
-});
-
 test('an asker in two networks learns both addresses of each peer that answers', async (t) => {
   const { one, crowd, pass } = await room(t, { hasSecondNetwork: true });
   for (const { add } of crowd) add('film', COPY);

@@ -142,7 +142,7 @@ export async function listNearby(
   try {
     ask();
     await pause(clock, LISTEN_MS, signal);
-    await roster.waitFor({ answered: lists, ageMs: LISTEN_MS, isForAll: true, needsOnlyMembers: hasTracker }, signal);
+    await roster.waitFor({ answered: lists, ageMs: LISTEN_MS, needsOnlyMembers: hasTracker }, signal);
     stop();
     await Promise.all(lists.values());
     if (signal.aborted) throw stopped(signal);

@@ -110,7 +110,7 @@ export class Meetings {
   }
 
   #hear(heard: Heard): void {
-    const { port, has = [], wants = [], askers, isRepeat = false } = parseNeighbourMessage(heard.data) ?? {};
+    const { port, has = [], wants = [], askers = [], isRepeat = false } = parseNeighbourMessage(heard.data) ?? {};
     if (port === undefined) return;
     const { own: contents, mdns, roster } = this.#options;
     this.#met.forgetOld();
@@ -126,8 +126,8 @@ export class Meetings {
       if (roster.isCrowd) for (const own of mine(wants)) this.#questions.overheardQuestion(own);
       this.#owe(common.map((own) => ({ own, heard, endpoint, isRepeat, isOptional: optional.includes(own) })));
     } else {
-      if (askers) this.#answers.overheard(heard, askers, has, wants);
-      if (askers?.includes(mdns.sender) ?? true) this.#meet(common, endpoint);
+      this.#answers.overheard(heard, askers, has, wants);
+      if (askers.includes(mdns.sender)) this.#meet(common, endpoint);
       else for (const own of unmet) this.#questions.overheardAnswer(own);
     }
     for (const own of offered) {

@@ -116,7 +116,7 @@ export class Names {
       isHearingAll = true;
       const ageMs = this.#scope.clock.now() - askedAtMs;
       const needsOnlyMembers = () => shared().length > 0;
-      return this.#roster.waitFor({ answered, ageMs, isForAll: false, needsOnlyMembers, isDecided }, signal);
+      return this.#roster.waitFor({ answered, ageMs, needsOnlyMembers, isDecided }, signal);
     };
     const search = {
       found,

@@ -50,10 +50,9 @@ export interface NeighbourMessage {
   readonly known?: readonly string[] | undefined;
   /** Senders that must answer even if they have nothing. */
   readonly called?: readonly string[] | undefined;
-  /** The senders for which an answer is meant. Releases up to 0.4.0 name none, and answer everybody. */
+  /** The senders for which an answer is meant. */
   readonly askers?: readonly string[] | undefined;
-  /** In the roster: the peers that do not know it, and those that have left. */
-  readonly older?: readonly string[] | undefined;
+  /** In the roster: the peers that have left. */
   readonly gone?: readonly string[] | undefined;
   readonly contents?: readonly NamedContent[] | undefined;
   /** The sha1s of what the sender has completely, and of what it still wants. */
@@ -90,7 +89,6 @@ export function encodeNeighbourMessage(message: NeighbourMessage): Uint8Array {
     k: joined(known),
     e: joined(message.called),
     s: joined(message.askers),
-    b: joined(message.older),
     g: joined(message.gone),
     c: contents?.map(rowOf),
     h: joined(has),
@@ -123,7 +121,6 @@ export function parseNeighbourMessage(bytes: Uint8Array): NeighbourMessage | und
     known: hexOf(fields.get('k'), SENDER_BYTES),
     called: hexOf(fields.get('e'), SENDER_BYTES),
     askers: hexOf(fields.get('s'), SENDER_BYTES),
-    older: hexOf(fields.get('b'), SENDER_BYTES),
     gone: hexOf(fields.get('g'), SENDER_BYTES),
     contents: Array.isArray(rows) ? rows.flatMap((row) => contentOf(row) ?? []) : undefined,
     has: hexOf(fields.get('h'), INFO_HASH_BYTES),

@@ -21,8 +21,6 @@ export const GONE_MS = 2_200;
 /** When a new peer asks for the roster. If nobody has answered by ALONE_MS, it is the first. */
 const CALL_AT_MS = ASK_AT_MS.slice(0, 6);
 export const ALONE_MS = 1_500;
-/** The first peer then asks for the list at these times, to hear of peers that do not know the roster. */
-const FIND_OLDER_AT_MS = [1_500, 1_800, 2_100];
 /**
  * Members answer one after the other at this interval, so that one answer can stand for all (RFC 6762, section 7.4).
  * Few others are sent while an access point holds the first. With random waits, all of them could be late.
@@ -42,30 +40,13 @@ export const EMPTY_ANSWERS = { burst: 3, perSecond: 1 };
 const MAX_GONE = 1_000;
 const LOOK_MS = 50;
 
-/**
- * `older`: a peer of release 0.3.0. It neither asks for the roster nor says when it leaves, and is silent unless it has
- * what is asked for.
- */
-type Kind = 'member' | 'older';
-
-interface Entry {
-  readonly kind: Kind;
-  /**
-   * Where it was last heard of. It is named only there, because the peers of another network would wait for it until
-   * they time out.
-   */
-  readonly card: string;
-}
-
 /** A question that is under way. */
 export interface Search {
   /** The senders that have answered it. */
   readonly answered: Pick<ReadonlySet<string>, 'has'>;
   /** How long it has been asked so far. */
   readonly ageMs: number;
-  /** False if an older peer may be silent although it is there. */
-  readonly isForAll: boolean;
-  /** Returns true once only the known members matter, and not those that are older or still unknown. */
+  /** Returns true once only the known members matter, and not those that are still unknown. */
   readonly needsOnlyMembers: () => boolean;
   /** Returns true once nobody matters. */
   readonly isDecided?: () => boolean;
@@ -75,8 +56,11 @@ export interface Search {
 export class Roster {
   readonly #mdns: MdnsSocket;
   readonly #isMember: boolean;
-  /** By sender, without this peer. */
-  readonly #peers = new Map<string, Entry>();
+  /**
+   * The card on which each other peer was last heard of, by sender. It is named only there, because the peers of another
+   * network would wait for it until they time out.
+   */
+  readonly #peers = new Map<string, string>();
   /** Only its own word brings such a peer back, because others may not know yet that it has left. */
   readonly #gone = new RecentMap<string, true>(MAX_GONE);
   readonly #stops: (() => void)[];
@@ -138,19 +122,18 @@ export class Roster {
 
   /** Returns the members that a question must call, so that they answer even if they have nothing. */
   toCall(answered: Search['answered']): string[] {
-    return this.#missing(answered, 'member').slice(0, MAX_KNOWN);
+    return this.#missing(answered).slice(0, MAX_KNOWN);
   }
 
   /** Waits until everybody has answered, or is gone. @throws {TrackerError} STOPPED */
-  async waitFor({ answered, ageMs, isForAll, needsOnlyMembers, isDecided }: Search, signal: AbortSignal) {
-    const missing = (kind: Kind) => this.#missing(answered, kind);
-    const hasOthers = () => needsOnlyMembers() || (this.#isWhole && missing('older').length === 0);
+  async waitFor({ answered, ageMs, needsOnlyMembers, isDecided }: Search, signal: AbortSignal) {
+    const knowsEnough = () => needsOnlyMembers() || this.#isWhole;
     // Counted, because the answers of a time in which this process stood still are not read yet.
     for (let waitedMs = ageMs; waitedMs < GONE_MS; waitedMs += LOOK_MS) {
-      if (isDecided?.() || (missing('member').length === 0 && hasOthers())) return;
+      if (isDecided?.() || (this.#missing(answered).length === 0 && knowsEnough())) return;
       await pause(this.#scope.clock, LOOK_MS, signal);
     }
-    const silent = [...missing('member'), ...(isForAll ? missing('older') : [])];
+    const silent = this.#missing(answered);
     if (silent.length > 0) this.#scope.logger.debug(`${silent.length} neighbours did not answer, and count as gone`);
     this.#tellGone(silent);
   }
@@ -179,31 +162,24 @@ export class Roster {
       this.#namedOn.clear();
       for (const card of cards) this.#mdns.ask(TOPIC, this.#message(card), card);
     };
-    let isFirst = false;
     const end = () => {
-      isFirst = !this.#isWhole && this.#isMember;
+      const isFirst = !this.#isWhole && this.#isMember;
       this.#isWhole = true;
       if (isFirst) this.#answer(this.#mdns.cards);
     };
-    const findOlder = () => {
-      const known = [...this.#peers.keys()].slice(0, MAX_KNOWN);
-      if (isFirst) this.#mdns.ask('list', encodeNeighbourMessage({ known }));
-    };
     repeatAt(calling, CALL_AT_MS.slice(1), call);
     calling.after(ALONE_MS, end).unref();
-    repeatAt(calling, FIND_OLDER_AT_MS, findOlder);
     call();
   }
 
   #hear({ kind, data, sender, card }: Heard): void {
-    const { known, older = [], gone = [] } = parseNeighbourMessage(data) ?? {};
+    const { known, gone = [] } = parseNeighbourMessage(data) ?? {};
     for (const each of gone) this.#remove(each);
     if (this.#isMember && this.#isWhole && gone.includes(this.#mdns.sender)) this.#answerSoon(card, sender);
     if (!known) return;
     if (known.includes(sender)) this.#gone.delete(sender);
     if (known.includes(this.#mdns.sender) || known.length > MAX_ROSTER) this.#namedOn.add(card);
-    for (const each of known) this.#add(each, { kind: 'member', card });
-    for (const each of older) this.#add(each, { kind: 'older', card });
+    for (const each of known) this.#add(each, card);
     if (kind === 'question') {
       if (this.#isWhole && this.#isMember) this.#answerSoon(card, sender);
       return;
@@ -211,25 +187,24 @@ export class Roster {
     this.#isWhole = true;
     if (this.isCrowd) this.#answeredAtMs = this.#scope.clock.now();
     if (!this.#owed.has(card)) return;
-    const named = new Set([...known, ...older]);
-    const here = [this.#mdns.sender, ...this.#all('member', card), ...this.#all('older', card)];
+    const named = new Set(known);
+    const here = [this.#mdns.sender, ...this.#membersOn(card)];
     if (here.every((each) => named.has(each)) || named.size > MAX_ROSTER) this.#owed.delete(card);
     if (this.#owed.size === 0) this.#cancelAnswer();
   }
 
-  /** A peer that has a content is there, whether it asks for the roster or not. */
+  /** A peer that has a content is there, even if its own messages about the roster were lost. */
   #overhear({ data, sender, card }: Heard): void {
     if (this.#peers.has(sender)) return;
     const { has, contents } = parseNeighbourMessage(data) ?? {};
     if (!has?.length && !contents?.length) return;
     this.#gone.delete(sender);
-    this.#add(sender, { kind: 'older', card });
+    this.#add(sender, card);
   }
 
-  #add(sender: string, entry: Entry): void {
+  #add(sender: string, card: string): void {
     if (sender === this.#mdns.sender || this.#gone.has(sender)) return;
-    const counts = this.#peers.has(sender) ? entry.kind === 'member' : this.#peers.size < MAX_ROSTER;
-    if (counts) this.#peers.set(sender, entry);
+    if (this.#peers.has(sender) || this.#peers.size < MAX_ROSTER) this.#peers.set(sender, card);
   }
 
   #remove(sender: string): void {
@@ -238,19 +213,17 @@ export class Roster {
     this.#gone.set(sender, true);
   }
 
-  #missing(answered: Search['answered'], kind: Kind): string[] {
-    return this.#all(kind).filter((sender) => !answered.has(sender));
+  #missing(answered: Search['answered']): string[] {
+    return [...this.#peers.keys()].filter((sender) => !answered.has(sender));
   }
 
-  /** @param card by default all */
-  #all(kind: Kind, card?: string): string[] {
-    const isMeant = (entry: Entry) => entry.kind === kind && (card === undefined || entry.card === card);
-    return [...this.#peers].filter(([, entry]) => isMeant(entry)).map(([sender]) => sender);
+  #membersOn(card: string): string[] {
+    return [...this.#peers.keys()].filter((sender) => this.#peers.get(sender) === card);
   }
 
   #message(card: string): Uint8Array {
-    const known = [...(this.#isMember ? [this.#mdns.sender] : []), ...this.#all('member', card)];
-    return encodeNeighbourMessage({ known, older: this.#all('older', card) });
+    const known = [...(this.#isMember ? [this.#mdns.sender] : []), ...this.#membersOn(card)];
+    return encodeNeighbourMessage({ known });
   }
 
   #answerSoon(card: string, asker: string): void {
@@ -269,7 +242,7 @@ export class Roster {
   #membersAhead(card: string, asker: string): number {
     const own = this.#mdns.sender;
     const isAhead = (other: string) => (asker < own ? asker < other && other < own : asker < other || other < own);
-    return this.#all('member', card).filter(isAhead).length;
+    return this.#membersOn(card).filter(isAhead).length;
   }
 
   #answer(cards: Iterable<string>): void {

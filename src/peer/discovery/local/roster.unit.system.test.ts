@@ -144,18 +144,6 @@ test('an idle peer counts as an answer', async (t) => {
   assert.deepEqual(await list(), { names: [], isAnswered: true, ms: LISTEN_MS });
 });
 
-test('a peer that does not know the roster is waited for too, although it started first', async (t) => {
-  const { network, start, find, list } = open(t, [PUBLISHER]);
-  const older = network.machine(PUBLISHER);
-  older.neighbours.roster.close();
-  older.add('far');
-  give(older, 2, 1);
-  await network.pass(3_000);
-  give(await start(OLD_COPY), 1);
-  assert.equal((await find()).sha1, testVersion(2).sha1);
-  assert.deepEqual((await list()).names?.sort(), ['far', 'lesson']);
-});
-
 test('a peer that was taken for gone objects, and the roster has a bound', async (t) => {
   const { network, start } = open(t);
   const one = await start(PUBLISHER);

@@ -91,6 +91,6 @@ export class RollCall {
   /** Lets a peer that has crashed delay only this search. Any of the silent ones could be an anonymous machine. */
   async #dropSilent(signal: AbortSignal): Promise<void> {
     const answered = { has: (member: string) => this.#heard.has(member) || this.#anonymous.size > 0 };
-    await this.#roster.waitFor({ answered, ageMs: 0, isForAll: false, needsOnlyMembers: () => false }, signal);
+    await this.#roster.waitFor({ answered, ageMs: 0, needsOnlyMembers: () => false }, signal);
   }
 }

@@ -107,7 +107,7 @@ export class TrackerClient {
       const first = tiers.flat().filter(({ href }) => href === this.#lastTrackers.get(content));
       return [[first, ...tiers.map((tier) => tier.filter((url) => !first.includes(url)))]];
     }
-    // Torrent files of releases up to 0.7.0 have all trackers of `--announce` in one tier, and clients pick any of them.
+    // Clients pick any tracker of a tier, so the machine that shares must be known to all of them.
     if (content.sharedAt !== undefined) return tiers.flat().map((url) => [[url]]);
     return tiers.map((tier) => [tier]);
   }

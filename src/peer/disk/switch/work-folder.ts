@@ -7,15 +7,15 @@ import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts'
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { codeOf } from '../system-errors.ts';
+import { look, RealTree, type SwitchCalls, syncEntries } from '../work-folders/entries.ts';
+import { deleteTree, dissolveTree, knownEntries, type Marks, type Stranger } from '../work-folders/hidden-tree.ts';
+import { type KeptFile, KeptFiles } from '../work-folders/kept-files.ts';
 import {
   bringToTheirDisks,
   deleteStandIn,
   dissolveStandIn,
   hiddenRealFolder,
 } from '../work-folders/migrations/unfinished-switch.ts';
-import { look, RealTree, type SwitchCalls, syncEntries } from '../work-folders/entries.ts';
-import { deleteTree, dissolveTree, knownEntries, type Marks, type Stranger } from '../work-folders/hidden-tree.ts';
-import { type KeptFile, KeptFiles } from '../work-folders/kept-files.ts';
 import { moveEntry } from '../work-folders/move-entry.ts';
 import { parentOf } from '../work-folders/paths.ts';
 import type { Place } from '../work-folders/place.ts';

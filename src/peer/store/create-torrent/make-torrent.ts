@@ -149,7 +149,7 @@ function planWithinLimits(
   if (isWithin(SHORT_LIST_LIMITS, size)) return plan;
   const isPadded = plan.layout.files.length > source.files.table.length;
   if (!isPadded) return isWithin(LIST_LIMITS, size) ? plan : undefined;
-  // Pad files must not make a list too long, neither for this release nor for the older ones.
+  // Pad files must not make a list too long, neither for a download nor for a preview.
   const plain = planTorrent(source, earlier, { pieceLength });
   const limits = [SHORT_LIST_LIMITS, LIST_LIMITS].find((each) => isWithin(each, listSizeOf(plain, options)));
   return limits && (isWithin(limits, size) ? plan : plain);

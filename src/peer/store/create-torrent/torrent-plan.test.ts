@@ -18,7 +18,7 @@ function hashedOf({ files, layout, chunkScale, hashes }: TorrentPlan): Hashed {
   return { files, pieceLength: layout.pieceLength, chunkScale, hashes, chunks };
 }
 
-test('a folder with the most files that older releases accept gets its next version without pad files', () => {
+test('a folder with the most files that a preview accepts gets its next version without pad files', () => {
   const builder = new FoundFilesBuilder();
   for (let index = 0; index < MAX_FILES; index++) builder.add(fileOf(`${1_000_000 + index}`, 100));
   const first = { name: 'full', folders: [{ path: [] }], files: builder.finish('full') } as unknown as Source;

@@ -79,7 +79,7 @@ function keptOrder(
   const isWorthIt = (keepsPieces || keepsSameLayout) && source.folders.length > 0 && !isSmall(table);
   if (!isWorthIt || !isPieceLengthFit(earlier.pieceLength, table.size)) return undefined;
   const arrangement = nextArrangement(before, table, earlier.pieceLength);
-  // Pad files must not shut out the older releases.
+  // Pad files must not make the list too long for a preview.
   const limits = table.length <= SHORT_LIST_LIMITS.files ? SHORT_LIST_LIMITS : LIST_LIMITS;
   if (arrangement.order.length > limits.files) return undefined;
   const files = arrangedFiles(source.files, arrangement);

@@ -27,7 +27,7 @@ const CASES: [string, Partial<Facts>, requestsMs: number, doneMs: number][] = [
   ['only other clients are there', {}, 0, 0],
   ['only a web seed has the torrent of another program', { isAlone: true }, 0, 0],
   ['another client was faster than a connection that is being opened', { isMeeting: true }, 0, GRACE_MS],
-  ['an earlier release shares its torrent', { evidence: 'likely' }, 0, 0],
+  ['another client shares its torrent', { evidence: 'likely' }, 0, 0],
   ['a web seed of our torrent was faster than any peer', { evidence: 'likely', isAlone: true }, GRACE_MS, GRACE_MS],
   ['a peer has named one and left', { evidence: 'named' }, GRACE_MS, RUMOUR_MS],
   ['a version names one that nobody offers', { evidence: 'signed' }, GRACE_MS, DONE_MS],

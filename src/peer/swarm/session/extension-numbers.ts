@@ -4,11 +4,9 @@ import { SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
 import { SK_ADDRESSES } from '../../../bittorrent/other-addresses.ts';
 import { EXCHANGE_NUMBERS } from './exchange-messages.ts';
 
-/** Our own extension: swarmkeeper peers may send each other longer requests. It has a name but no messages. */
-export const LARGE_REQUESTS = 'sk_large_requests';
 /**
- * The same for requests of up to MAX_BLOCK_BYTES, which release 0.3.0 refuses. A peer that is short of memory rejects
- * them.
+ * Our own extension: swarmkeeper peers may send each other requests of up to MAX_BLOCK_BYTES. It has a name but no
+ * messages. A peer that is short of memory rejects the longest requests.
  */
 export const HUGE_REQUESTS = 'sk_huge_requests';
 /**
@@ -30,7 +28,6 @@ export const OUR_NUMBERS = new Map([
   [UT_METADATA, 1],
   [UT_PEX, 2],
   [LT_DONTHAVE, 3],
-  [LARGE_REQUESTS, 4],
   [HUGE_REQUESTS, 12],
   [COMPLETE, 5],
   [SK_BLOBS, 6],

@@ -159,7 +159,7 @@ describe('A seeder', { concurrency: 4 }, () => {
   it('answers long requests only from swarmkeeper peers', async (t) => {
     const { visit } = await seeding(t);
     const ours = await visit();
-    ours.extend(EXTENDED_HANDSHAKE, encodeExtendedHandshake({ extensions: new Map([['sk_large_requests', 4]]) }));
+    ours.extend(EXTENDED_HANDSHAKE, encodeExtendedHandshake({ extensions: new Map([['sk_huge_requests', 4]]) }));
     await waitFor('it may ask', () => ours.heard.includes('unchoke'));
     const whole = block(1, 0, LARGE_REQUEST_BYTES);
     ours.ask(whole);
@@ -171,23 +171,21 @@ describe('A seeder', { concurrency: 4 }, () => {
     await waitFor('the connection is closed', () => stranger.closed);
   });
 
-  it('would send huge requests only to a fast peer that accepts them, until it rejects one', async (t) => {
+  it('would send huge requests only to a fast peer, until it rejects one', async (t) => {
     const { visit, download } = await seeding(t);
-    for (const names of [['sk_large_requests'], ['sk_large_requests', 'sk_huge_requests']]) {
-      const peer = await visit();
-      const extensions = new Map(names.map((name, index) => [name, index + 1]));
-      peer.extend(EXTENDED_HANDSHAKE, encodeExtendedHandshake({ extensions }));
-      await waitFor('it was greeted', () => peer.handshakeHeard !== undefined);
-      const session = [...download.connections.sessions.values()].at(-1)!;
-      await waitFor('it has introduced itself', () => session.isExact);
-      assert.equal(session.requestBytes, LARGE_REQUEST_BYTES);
-      session.downMeter.add(download.now(), 10 * HUGE_FROM_BYTES_PER_SECOND);
-      assert.equal(session.requestBytes, names.length === 1 ? LARGE_REQUEST_BYTES : 1024 * KIB);
-      const huge = block(0, 0, 1024 * KIB);
-      session.requests.pipeline.add(download.now(), huge);
-      session.reject(huge);
-      assert.equal(session.requestBytes, LARGE_REQUEST_BYTES);
-    }
+    const peer = await visit();
+    const extensions = new Map([['sk_huge_requests', 1]]);
+    peer.extend(EXTENDED_HANDSHAKE, encodeExtendedHandshake({ extensions }));
+    await waitFor('it was greeted', () => peer.handshakeHeard !== undefined);
+    const session = [...download.connections.sessions.values()].at(-1)!;
+    await waitFor('it has introduced itself', () => session.isExact);
+    assert.equal(session.requestBytes, LARGE_REQUEST_BYTES);
+    session.downMeter.add(download.now(), 10 * HUGE_FROM_BYTES_PER_SECOND);
+    assert.equal(session.requestBytes, 1024 * KIB);
+    const huge = block(0, 0, 1024 * KIB);
+    session.requests.pipeline.add(download.now(), huge);
+    session.reject(huge);
+    assert.equal(session.requestBytes, LARGE_REQUEST_BYTES);
   });
 
   it('ignores requests while choking, and rejects them explicitly if the leecher supports that', async (t) => {

@@ -216,12 +216,12 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   get isExact(): boolean {
-    return this.extensions.hasLargeRequests;
+    return this.extensions.hasHugeRequests;
   }
 
   get requestBytes(): number {
     if (!this.isExact) return BLOCK_BYTES;
-    if (!this.extensions.hasHugeRequests || this.#hasRejectedHuge) return LARGE_REQUEST_BYTES;
+    if (!this.isExact || this.#hasRejectedHuge) return LARGE_REQUEST_BYTES;
     const isFast = this.downMeter.bytesPerSecond(this.#download.now()) >= HUGE_FROM_BYTES_PER_SECOND;
     return isFast ? MAX_BLOCK_BYTES : LARGE_REQUEST_BYTES;
   }
@@ -445,8 +445,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   request(block: Block): void {
     const { piece, begin, length } = block;
-    const { hasHugeRequests, hasLargeRequests } = this.extensions;
-    const most = hasHugeRequests ? MAX_BLOCK_BYTES : hasLargeRequests ? LARGE_REQUEST_BYTES : MAX_REQUEST_BYTES;
+    const most = this.extensions.hasHugeRequests ? MAX_BLOCK_BYTES : MAX_REQUEST_BYTES;
     if (!this.#isPiece(piece)) return;
     if (length === 0 || length > most || begin + length > pieceBytes(this.#download.info, piece)) {
       this.close(

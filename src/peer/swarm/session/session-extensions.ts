@@ -29,16 +29,7 @@ import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
 import { PexReceiver } from '../pex/pex-receiver.ts';
 import { PexSender } from '../pex/pex-sender.ts';
 import { SessionMedium } from '../wireless/session-medium.ts';
-import {
-  CLIENT_NAME,
-  COMPLETE,
-  HEARTBEAT,
-  HUGE_REQUESTS,
-  LARGE_REQUESTS,
-  OUR_NUMBERS,
-  WIRELESS,
-  ZSTD,
-} from './extension-numbers.ts';
+import { CLIENT_NAME, COMPLETE, HEARTBEAT, HUGE_REQUESTS, OUR_NUMBERS, WIRELESS, ZSTD } from './extension-numbers.ts';
 
 /** Longest request that all swarmkeeper peers accept. */
 export const LARGE_REQUEST_BYTES = 256 * 1024;
@@ -101,10 +92,7 @@ export class SessionExtensions {
   hasIntroduced = false;
   /** Defined if the peer exchanges file lists and manifests in our way. */
   blobs: BlobChannel | undefined;
-  /**
-   * True while the peer's download is not ready for pieces. A further extended handshake ends that. Release 0.4.0
-   * closes the connection instead.
-   */
+  /** True while the peer's download is not ready for pieces. A further extended handshake ends that. */
   isVisit = false;
   /** False while the peer says that nothing arrives from us. */
   hearsUs = true;
@@ -138,10 +126,6 @@ export class SessionExtensions {
   }
 
   /** True if the peer also runs swarmkeeper and exchanges larger blocks. */
-  get hasLargeRequests(): boolean {
-    return this.#numbers.has(LARGE_REQUESTS);
-  }
-
   get hasHugeRequests(): boolean {
     return this.#numbers.has(HUGE_REQUESTS);
   }
@@ -163,7 +147,7 @@ export class SessionExtensions {
     catchUp();
     this.#isCatchingUp = false;
     if (!this.blobs) return;
-    // Peers without a download, and release 0.4.0, read the status only in the first handshake.
+    // Peers without a download read the status only in the first handshake.
     this.blobs.tellStatus();
     manifest?.peerChanged(this.blobs);
   }

@@ -17,8 +17,8 @@ export interface TestClusterOptions {
   readonly group: PeerEndpoint;
   /** How peers reach it, besides by its address. Default: by multicast. */
   readonly way?: 'multicast' | 'broadcast' | 'multicast DNS' | 'memory';
-  /** `settings`: like releases 0.1.0 and 0.2.0. `nothing`: like 0.2.0 with `--viewer`. Default: `identity`. */
-  readonly says?: 'identity' | 'settings' | 'nothing';
+  /** `nothing`: it refuses to tell its identity. Default: `identity`. */
+  readonly says?: 'identity' | 'nothing';
   /** Unix time in milliseconds. */
   readonly foundedAt?: number;
   readonly port?: number;
@@ -43,13 +43,12 @@ export async function openTestCluster(t: TestContext, options: TestClusterOption
   const udp = await TestUdpTracker.open(LOOPBACK, port);
   udp.checksConnectionId = true;
   udp.manner = () => (cluster.isSilent ? 'silence' : 'reply');
-  const settings = { cluster: name, group: formatEndpoint(group) };
   const clusterId = newClusterId(options.foundedAt);
   const http = createServer(({ url }, response) => {
     if (url === '/api/v1/identity') cluster.questions++;
     if (cluster.isBusy) return;
-    if (url !== `/api/v1/${says}`) response.writeHead(says === 'nothing' ? 401 : 404).end();
-    else response.end(JSON.stringify(says === 'identity' ? { ...settings, clusterId } : settings));
+    if (url !== '/api/v1/identity' || says === 'nothing') response.writeHead(404).end();
+    else response.end(JSON.stringify({ cluster: name, group: formatEndpoint(group), clusterId }));
   });
   let closed: Promise<void> | undefined;
   const parts: { close(): unknown }[] = [http];

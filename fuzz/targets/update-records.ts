@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { changedPaths } from '../../src/peer/disk/switch/change.ts';
-import { type Journal, parseRecord } from '../../src/peer/disk/switch/journal.ts';
+import { parseRecord } from '../../src/peer/disk/switch/journal.ts';
 import { JOURNAL } from '../../src/peer/disk/switch/journal-schemas.ts';
 import { UpdateError } from '../../src/peer/disk/switch/update-error.ts';
 import { anyList, anyText } from '../odd-values.ts';
@@ -12,7 +12,7 @@ const SHA1 = '7'.repeat(40);
 /** The journal of an update, which a later run reads from the work folder. */
 export const updateRecords: Target = {
   name: 'update-records',
-  covers: ['peer/disk/switch/journal.ts'],
+  covers: ['peer/disk/switch/journal.ts', 'peer/disk/work-folders/migrations/former-records.ts'],
   refusals: [UpdateError],
   tokens: ['../', '/', '\\u0000', 'null', '-1', '"format":4', '[]', '{}'],
   sample: (random) => {
@@ -22,7 +22,7 @@ export const updateRecords: Target = {
     const delta = random.pick([{ marks: ['3 17', null] }, { runs: [{ from: 0, to: 1, count: 2 }], looked }]);
     const metainfo = random.pick(['ZGU=', { base: 'a'.repeat(64), patch: 'ZGU=' }]);
     const files = { ...delta, foreign: [0], partial: [], have: 'gA==' };
-    const journal: Journal = {
+    const journal = {
       from: SHA1,
       isRepair: random.chance(0.5),
       next: { sha1: SHA1, metainfo, renamed: [[0, ['a']]], unwanted: 'AA==', isOwnFolder: true, ...files },

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { symlinkSync } from 'node:fs';
 import { test } from 'node:test';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { assertFiles } from '../../src/peer/content/testing/test-managers.ts';
@@ -8,8 +7,8 @@ import { sendRange, serve } from '../../src/peer/swarm/web/testing/test-web-seed
 import { mixedPeers } from './mixed-peers.ts';
 import { releaseOf } from './releases.ts';
 
-test('a peer of 0.7.0 keeps the xs= and ws= of a link that waits for its metadata', async (t) => {
-  await using peers = await mixedPeers(t, releaseOf('0.7.0'));
+test('a link that waits for its metadata in a peer of 0.8.0 keeps its xs= and ws=', async (t) => {
+  await using peers = await mixedPeers(t, releaseOf('0.8.0'));
   const content = testContent([{ path: [], length: 50_000 }], { pieceLength: 16_384 });
   const sha1 = formatInfoHash(content.info.infoHash);
   let isUp = false;
@@ -18,21 +17,17 @@ test('a peer of 0.7.0 keeps the xs= and ws= of a link that waits for its metadat
     else if (request.url === '/x.torrent') response.end(content.metainfo);
     else sendRange(content, request, response);
   });
-  const run = async (...args: string[]) => assert.equal((await peers.control('new', ...args).ended()).code, 0);
 
-  const first = await peers.peer('new');
-  const link = `magnet:?xt=urn:btih:${sha1}&xs=${url}x.torrent&ws=${url}`;
-  await run('get', link, '-o', peers.stage.path('got'), '--background');
-  await first[Symbol.asyncDispose]();
-
-  symlinkSync(peers.stage.path('new'), peers.stage.path('old'));
   const old = await peers.peer('old');
-  // Each of these rewrites the job.
-  await run('pause', sha1);
-  await run('resume', sha1);
+  const link = `magnet:?xt=urn:btih:${sha1}&xs=${url}x.torrent&ws=${url}`;
+  const added = await peers.control('old', 'get', link, '-o', peers.stage.path('got'), '--background').ended();
+  assert.equal(added.code, 0, added.stderr);
   await old[Symbol.asyncDispose]();
 
+  peers.upgrade();
+  // The first start migrates the link, and the second must find it.
+  await (await peers.peer('old'))[Symbol.asyncDispose]();
   isUp = true;
-  await (await peers.peer('new')).printed('the download', ({ event }) => event === 'arrived');
+  await (await peers.peer('old')).printed('the download', ({ event }) => event === 'arrived');
   assertFiles(peers.stage.path('got'), content);
 });

@@ -12,7 +12,7 @@ const FIRST_NAME = sep === '/' ? /^[^/]*/ : /^[^/\\]*/;
 
 /**
  * Replaces a leading `~` by the home folder. A path that exists as it is written keeps its meaning: `share *` must not share the home
- * folder because some folder is named `~`, and releases 0.1.0 and 0.2.0 may have put their data into such a folder.
+ * folder because some folder is named `~`, and such a folder may hold the user's data.
  */
 export function expandHome(path: string): string {
   return firstName(path) === '~' && !exists(path) ? homedir() + path.slice(1) : path;

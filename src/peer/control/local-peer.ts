@@ -96,9 +96,9 @@ export class LocalPeer implements PeerControl {
     this.awaited.restore();
     const entries = this.#peer.paths.entries.all;
     if (entries.some(({ saved }) => saved?.url)) await this.#loadWeb();
-    if (entries.some(({ saved }) => saved?.choices || saved?.source?.role === 'watch')) {
-      const { adoptStoredChoices } = await import('./exclusions/stored-choices.ts');
-      await adoptStoredChoices(this.#peer, this.#userFolder);
+    if (entries.some(({ saved = {} }) => 'choices' in saved || saved.source?.role === 'watch')) {
+      const { migrateChoices } = await import('./migrations/stored-choices.ts');
+      for (const entry of entries) await migrateChoices(entry, this.#peer, this.#userFolder);
     }
   }
 

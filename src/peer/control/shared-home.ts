@@ -23,7 +23,7 @@ import {
 import { orNothing } from '../disk/system-errors.ts';
 import { NETWORK_DISKS } from '../paths/following/network-disks.ts';
 import { LocalData } from './local-data.ts';
-import { moveOptionFiles, optionFilesIn } from './option-files.ts';
+import { moveOptionFiles, optionFilesIn } from './migrations/option-files.ts';
 
 const LOCK_FILE = 'machine.db';
 const MACHINES_FOLDER = 'by-machine';

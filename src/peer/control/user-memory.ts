@@ -105,14 +105,16 @@ export class UserMemory {
     }
     this.#reservations.add(names.join());
     if (from === undefined) return false;
-    // Few downloads ever move, and that code loads the schemas of earlier releases.
-    const { moveDownload } = await import('../store/move-download.ts');
+    // Few downloads ever move.
+    const { moveDownload, prepareMove } = await import('../store/move-download.ts');
     const lock = this.#isBackground ? undefined : await lockBackground(from, path, this.#scope);
     try {
+      const keepsRows = other !== undefined && this.#isBackground;
+      await prepareMove(from, keepsRows, this.#scope);
       this.#scope.signal.throwIfAborted();
       // It may have moved before the reservation.
       const download = look(from);
-      const isTaken = download !== undefined && this.#move(moveDownload, download, from, asked, other !== undefined);
+      const isTaken = download !== undefined && this.#move(moveDownload, download, from, asked, keepsRows);
       if (isTaken) await this.#takeRequests(download, from, asked.folder);
       if (!isTaken || !lock) return false;
       warn(`${path} leaves your background peer; \`get --background\` hands it back`);
@@ -157,7 +159,7 @@ export class UserMemory {
   }
 
   /**
-   * @param isInUse whether a command still shares the download. Its rows are then copied
+   * @param keepsRows whether a command still shares the download. Its rows are then copied
    * @returns false if this peer has not got the rows
    */
   #move(
@@ -165,7 +167,7 @@ export class UserMemory {
     download: StoredDownload,
     from: string,
     { folder, savedAs }: Asked,
-    isInUse: boolean,
+    keepsRows: boolean,
   ): boolean {
     const { dataFolder } = this.#options;
     const { sha1, name } = download;
@@ -184,12 +186,7 @@ export class UserMemory {
       throw new PeerError('ELSEWHERE', message);
     }
     const to = { dataFolder, folder, replaces: here.map((each) => each.sha1) };
-    moveDownload(
-      download,
-      from,
-      here.length > 0 && isBetter(here[0], download) ? undefined : to,
-      isInUse && this.#isBackground,
-    );
+    moveDownload(download, from, here.length > 0 && isBetter(here[0], download) ? undefined : to, keepsRows);
     return true;
   }
 

@@ -12,9 +12,10 @@ import { PEER_FILE } from '../base/peer-file.ts';
 import { infoSavedAs } from '../store/content-info.ts';
 import { PeerDatabase } from '../store/database.ts';
 import { sha1 } from '../store/local-metainfo.ts';
+import { formerPaths } from '../store/migrations/former-paths.ts';
 import { placeDownload } from '../store/place-content.ts';
 import { renamedFiles } from '../store/renamed-files.ts';
-import { pathsOfWindows, type RenamedPaths, storableName, storablePaths } from './disk-names.ts';
+import { type RenamedPaths, storableName, storablePaths } from './disk-names.ts';
 import type { NameTest } from './disk-rules.ts';
 
 const ignoresCase: NameTest = (_, names) => new Set(names.map((name) => name.toLowerCase())).size === names.length;
@@ -74,7 +75,7 @@ describe('The names of a download', () => {
       'aux.c': 'aux.c',
     });
     const info = torrentOf(['a?', 'a_', 'aux.c']);
-    assert.deepEqual(Object.values(pathsOf(info, pathsOfWindows(info))), ['a_', 'a_ (2)', '_aux.c'], 'on macOS');
+    assert.deepEqual(Object.values(pathsOf(info, formerPaths(info, 'darwin'))), ['a_', 'a_ (2)', '_aux.c'], 'on macOS');
   });
 
   it('never give two files the same place on exFAT, whichever file is there already', () => {

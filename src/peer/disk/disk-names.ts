@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { isPlainlyPortable } from '../../bittorrent/files/portable-names.ts';
-import { hasName, withValidPaths } from '../../bittorrent/files/table-paths.ts';
+import { hasName } from '../../bittorrent/files/table-paths.ts';
 import { repairedName, repairedPaths } from '../../bittorrent/repaired-paths.ts';
 import { isStorable, PORTABLE_PATHS, POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
 import { followsRules, type NameTest, rulesOfDisk } from './disk-rules.ts';
@@ -65,7 +65,7 @@ export function storablePaths(options: DiskNamesOptions): RenamedPaths {
   return renamed;
 }
 
-/** Returns `former` itself if no file must move. Releases before 0.4.0 stored such files, and those stay where they are. */
+/** Returns `former` itself if no file must move. The files that a resumed download has already stay where they are. */
 export function outsideWorkFolders({ info, folder, savedAs, former, isResumed }: DiskNamesOptions): RenamedPaths {
   if (!info.isFolder || !hasName(info.files, isLikeWorkFolder, mayBeWorkFolder)) return former;
   const listings = new Listings(join(folder, savedAs));
@@ -83,13 +83,6 @@ export function outsideWorkFolders({ info, folder, savedAs, former, isResumed }:
     if (!isSamePath(repaired[at], pathOf(index))) renamed.set(index, repaired[at]);
   }
   return renamed;
-}
-
-/** Returns the paths that releases before 0.3.0 used on macOS, where they followed the rules of Windows on every disk. */
-export function pathsOfWindows({ files }: ContentLayout): RenamedPaths {
-  const repaired = withValidPaths(files.original, PORTABLE_PATHS);
-  const differing = files.where((index) => repaired.insideOf(index) !== files.insideOf(index));
-  return new Map(differing.map((index) => [index, repaired.pathOf(index).slice(1)]));
 }
 
 function isSamePath(one: FilePath, other: FilePath): boolean {

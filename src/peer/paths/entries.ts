@@ -8,7 +8,7 @@ import type { ContentJob, ContentOwner } from '../content/content-job.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import { Entry, type EntryParts, PlacedEntry } from './entry.ts';
-import { type EntryRecord, jobIn, withJob, withValue } from './entry-record.ts';
+import { type EntryRecord, withValue } from './entry-record.ts';
 import { mayExist } from './may-exist.ts';
 
 const ID_BYTES = 20;
@@ -167,18 +167,16 @@ export class Entries implements ContentOwner {
   }
 
   contentJobs(): Map<string, ContentJob> {
-    const jobsOf = ({ saved }: Entry) =>
-      Object.keys(saved?.contents ?? {}).map((sha1) => [sha1, jobIn(saved, sha1)!] as const);
-    return new Map(this.all.flatMap(jobsOf));
+    return new Map(this.all.flatMap(({ saved }) => Object.entries(saved?.contents ?? {})));
   }
 
   contentJob(sha1: string): ContentJob | undefined {
-    return jobIn(this.withSha1(sha1)?.saved, sha1);
+    return this.withSha1(sha1)?.saved?.contents?.[sha1];
   }
 
   async saveContentJob(sha1: string, job: ContentJob | undefined): Promise<void> {
     const entry = this.withSha1(sha1);
-    await entry?.save(withJob(entry.saved, sha1, job));
+    await entry?.save({ contents: withValue(entry.saved?.contents, sha1, job) });
   }
 
   #assign(content: PeerContent): void {
@@ -203,7 +201,7 @@ export class Entries implements ContentOwner {
   #takeOut(sha1: string, entry: Entry): EntryRecord | undefined {
     entry.sha1s = entry.sha1s.filter((each) => each !== sha1);
     const saved = entry.saved ?? NO_FIELDS;
-    const job = jobIn(saved, sha1);
+    const job = saved.contents?.[sha1];
     const delivery = saved.deliveries?.[sha1];
     const url = saved.url?.id === sha1 ? saved.url : undefined;
     if (!job && !delivery && !url && saved.sha1 !== sha1) return undefined;
@@ -211,10 +209,10 @@ export class Entries implements ContentOwner {
       ...saved,
       sha1: saved.sha1 === sha1 ? undefined : saved.sha1,
       url: url ? undefined : saved.url,
-      ...withJob(saved, sha1, undefined),
+      contents: withValue(saved.contents, sha1, undefined),
       deliveries: withValue(saved.deliveries, sha1, undefined),
     });
-    return { url, ...withJob(undefined, sha1, job), deliveries: delivery && { [sha1]: delivery } };
+    return { url, contents: job && { [sha1]: job }, deliveries: delivery && { [sha1]: delivery } };
   }
 
   #passId(from: Entry, to: Entry): void {
@@ -244,12 +242,11 @@ export class Entries implements ContentOwner {
   }
 }
 
-function merged(record: EntryRecord | undefined, { url, contents, linkUrls, deliveries }: EntryRecord): EntryRecord {
+function merged(record: EntryRecord | undefined, { url, contents, deliveries }: EntryRecord): EntryRecord {
   return {
     ...record,
     ...(url && { url }),
     ...(contents && { contents: { ...record?.contents, ...contents } }),
-    ...(linkUrls && { linkUrls: { ...record?.linkUrls, ...linkUrls } }),
     ...(deliveries && { deliveries: { ...record?.deliveries, ...deliveries } }),
   };
 }

@@ -4,12 +4,11 @@
 // with the next one. Commands share a database with other processes, and resume nothing by themselves. They write only
 // the few fields that the next command needs, one at a time.
 
-import type { LinkUrls, PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { ContentJob } from '../content/content-job.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
-import type { SourceChoices } from '../disk/tree/source.ts';
 import type { KeptFile } from '../disk/work-folders/kept-files.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import type { EntryRow } from '../store/entry-table.ts';
@@ -89,12 +88,8 @@ export interface EntryRecord {
   readonly update?: UpdateJob | undefined;
   /** The last files of the user that updates have renamed. */
   readonly kept?: readonly KeptFile[] | undefined;
-  /** Only release 0.6.0 writes them: what the version `sha1` has left out. */
-  readonly choices?: Partial<Record<'sent' | 'shared', SourceChoices & { readonly sha1: string }>> | undefined;
   /** By sha1. */
   readonly contents?: Readonly<Record<string, ContentJob>> | undefined;
-  /** By sha1: the URLs of the links in `contents`. Releases up to 0.7.0 rewrite those jobs, but keep this field. */
-  readonly linkUrls?: Readonly<Record<string, LinkUrls>> | undefined;
   /** By sha1. */
   readonly twins?: Readonly<Record<string, StoredTwin>> | undefined;
   /** By the IDs that `control/deliveries/` gives them. */
@@ -200,21 +195,6 @@ export class EntryRecords {
     const patch = Object.fromEntries(kept.map(([name, value]) => [name, value ?? null]));
     await this.#storage.entries.call('patchEntry', rowOf(entry, patch), isDurable);
   }
-}
-
-/** Returns the job of a content, as `withJob` has stored it. */
-export function jobIn(record: EntryRecord | undefined, sha1: string): ContentJob | undefined {
-  const job = record?.contents?.[sha1];
-  const urls = record?.linkUrls?.[sha1];
-  return job?.link && urls ? { ...job, link: { ...job.link, ...urls } } : job;
-}
-
-/** Returns the fields of a record that change with the job of a content. @param job undefined deletes it */
-export function withJob(record: EntryRecord | undefined, sha1: string, job: ContentJob | undefined): EntryRecord {
-  const { webSeeds, torrentUrls } = job?.link ?? {};
-  const urls = webSeeds || torrentUrls ? { webSeeds, torrentUrls } : undefined;
-  const rest = job?.link ? { ...job, link: { ...job.link, webSeeds: undefined, torrentUrls: undefined } } : job;
-  return { contents: withValue(record?.contents, sha1, rest), linkUrls: withValue(record?.linkUrls, sha1, urls) };
 }
 
 /** Returns a copy of a field with one value changed; undefined if it is empty then. @param value undefined deletes it */

@@ -1,6 +1,6 @@
 import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 
-/** No manifest has this hash, so a release that ignores a torrent's links ignores their row too. */
+/** No manifest has this hash. */
 const TORRENT_LINKS = 'links of the torrent';
 
 /** Returns the hash under which APPLIED records a download; undefined if it has nothing to apply. */

@@ -64,11 +64,6 @@ export class AppliedManifest {
     return this.#wanted === undefined || (this.#applied?.hash === this.#wanted && this.#applied.isDone);
   }
 
-  /** True if the torrent has links, and only a release that ignores them has worked on the download. */
-  get hasIgnoredLinks(): boolean {
-    return this.#options.info.linkTargets !== undefined && this.#applied === undefined;
-  }
-
   /** True if `load` has nothing to do. */
   get isLoaded(): boolean {
     return this.#hash === undefined || this.#loaded !== undefined;

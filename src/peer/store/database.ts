@@ -12,6 +12,7 @@ import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
 import { CONTENT_TABLES, NEW_KEY, PEER_FORMAT, TEMPORARY_FORMAT } from './database-format.ts';
 import { EntryTable } from './entry-table.ts';
+import { JobTable } from './migrations/job-table.ts';
 import { Statements } from './statements.ts';
 import { type EntryKeys, FileEntries, type PackedEntries } from './versions/file-entries.ts';
 import { PatchedBlobs, type StoredBlob } from './versions/patched-blobs.ts';
@@ -143,6 +144,7 @@ export class PeerDatabase {
   /** True if no later run will open it, so that nothing in it need reach the disk. */
   readonly isTemporary: boolean;
   readonly entries: EntryTable;
+  readonly formerJobs: JobTable;
   readonly #db: DatabaseSync;
   readonly #clock: Clock;
   readonly #sql: Statements;
@@ -168,6 +170,7 @@ export class PeerDatabase {
     this.#db = db;
     this.#sql = new Statements(path, db, () => this.#rows?.clear());
     this.entries = new EntryTable(db, this.#sql);
+    this.formerJobs = new JobTable(this.#sql);
     this.#stamps = new FileEntries(this.#sql, 'FILE');
     this.#made = new FileEntries(this.#sql, 'MADE');
     this.#blobs = new PatchedBlobs(this.#sql);
@@ -203,14 +206,14 @@ export class PeerDatabase {
     return this.#row(sha1).folder !== null;
   }
 
-  /** Returns undefined if the content is new, or if only release 0.1.0 has opened it. */
+  /** Returns undefined if the content is new, or still needs `noteFormerFiles`. */
   saved(sha1: string): Saved | undefined {
     const { name, shared, follows } = this.#row(sha1);
     const isShared = ((shared ?? 0) & SHARED_BITS.source) !== 0;
     return name === null ? undefined : { name, isShared, ...(follows && { follows }) };
   }
 
-  /** Returns undefined if the user has not shared the files of a content, or did so with release 0.5.0 or older. */
+  /** Returns undefined if the user has not shared the files of a content. See also `unmarkedOriginals`. */
   sharedAs(sha1: string): SharedAs | undefined {
     const bits = this.#row(sha1).shared ?? 0;
     return (['originals', 'copies'] as const).find((kind) => bits & SHARED_BITS[kind]);

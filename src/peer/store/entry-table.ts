@@ -64,21 +64,15 @@ export class EntryTable {
     });
   }
 
-  /** Whether releases up to 0.5.0 have left rows in JOB. */
-  hasFormerJobs(): boolean {
-    return this.#sql.value('SELECT 1 FROM JOB LIMIT 1') !== undefined;
+  /** Returns the rows whose state has this field. */
+  having(field: string): EntryRow[] {
+    return this.#sql.all('SELECT id, folder, name, state FROM ENTRY WHERE state -> ? NOT NULL ORDER BY rowid', field);
   }
 
-  /** For the files of releases up to 0.3.0, which take the same way into ENTRY. */
-  addFormerJob({ kind, id, state }: FormerJob): void {
-    this.#sql.run('INSERT OR REPLACE INTO JOB VALUES (?, ?, ?)', kind, id, state);
-  }
-
-  /** Replaces all rows of JOB with those that `convert` makes of them, in one transaction. */
-  replaceFormerJobs(convert: (jobs: FormerJob[]) => EntryRow[]): void {
+  /** For migrations: writes the rows that `convert` returns, in one transaction with all that it does itself. */
+  rewrite(convert: () => EntryRow[]): void {
     this.#erasing(() => {
-      for (const row of convert(this.#sql.all('SELECT kind, id, state FROM JOB ORDER BY rowid'))) this.#put(row);
-      this.#sql.run('DELETE FROM JOB');
+      for (const row of convert()) this.#put(row);
     });
     this.#emptyJournal();
   }
@@ -102,11 +96,4 @@ export class EntryTable {
   #emptyJournal(): void {
     this.#sql.guard(() => this.#db.exec('PRAGMA wal_checkpoint(TRUNCATE)'));
   }
-}
-
-/** A row of JOB. `migrations/former-jobs.ts` describes the kinds. */
-export interface FormerJob {
-  readonly kind: 'content' | 'policy' | 'update' | 'request' | 'awaited' | 'delivery' | 'url';
-  readonly id: string;
-  readonly state: string;
 }

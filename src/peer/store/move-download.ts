@@ -3,12 +3,23 @@
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
 import { PeerDatabase } from './database.ts';
 import { BUSY_MS, CONTENT_TABLES, FILE_TABLES, NEW_KEY } from './database-format.ts';
-import { convertFormerJobs } from './migrations/former-jobs.ts';
-import { importJobs } from './migrations/json-jobs.ts';
-import { keyOfEntries, type StoredDownload } from './stored-downloads.ts';
+import { hasOldTables } from './migrations/old-tables.ts';
+import { openMigrated } from './migrations/open-migrated.ts';
+import type { StoredDownload } from './stored-downloads.ts';
+
+/**
+ * Migrates the database of another peer. Call it before `moveDownload`.
+ * @param keepsRows as for `moveDownload`
+ * @throws {StorageError} IN_USE if its tables must change, but that peer is still running
+ */
+export async function prepareMove(from: string, keepsRows: boolean, scope: Scope): Promise<void> {
+  if (keepsRows && !hasOldTables(join(from, PEER_FILE))) return;
+  (await openMigrated(from, scope)).close();
+}
 
 /**
  * Moves a download to the database of this process, and ends its following. The old rows go only when the new ones are durable.
@@ -30,8 +41,6 @@ export function moveDownload(
   }
   const source = PeerDatabase.open(join(from, PEER_FILE));
   try {
-    importJobs(source, from);
-    if (source.entries.hasFormerJobs()) convertFormerJobs(source);
     if (to) copyRows(source.path, sha1, to);
     // Without these, the background peer does not begin the path anew. The next update finds an interrupted one in
     // its work folder.
@@ -69,24 +78,19 @@ function removeRows(db: DatabaseSync, sha1: string): void {
     WHERE NOT EXISTS (SELECT 1 FROM main.CONTENT WHERE key IN (torrent_base, manifest_base))`);
 }
 
-/** A source that a running peer has open may still have the tables of release 0.4.0. */
 function copyContent(db: DatabaseSync, sha1: string, folder: string): void {
   const run = (sql: string, ...values: string[]) => db.prepare(sql).run(...values);
-  const columnsOf = db.prepare("SELECT group_concat(name) AS names FROM pragma_table_info(?, 'source')");
-  for (const table of CONTENT_TABLES) {
-    const { names } = columnsOf.get(table)!;
-    run(`INSERT INTO main.${table} (${names}) SELECT * FROM source.${table} WHERE sha1 = ?`, sha1);
-  }
+  for (const table of CONTENT_TABLES)
+    run(`INSERT INTO main.${table} SELECT * FROM source.${table} WHERE sha1 = ?`, sha1);
   // This database may still use the former owner, for another version of the path.
   run(`UPDATE main.CONTENT SET folder = ?, owner = ${NEW_KEY} WHERE sha1 = ?`, folder, sha1);
-  const key = keyOfEntries(db, 'source');
   for (const table of FILE_TABLES) {
     const copy = `INSERT INTO main.${table} SELECT here.owner, first, entries FROM main.CONTENT AS here
-      JOIN source.CONTENT AS there USING (sha1) JOIN source.${table} AS rows ON rows.${key} = there.${key}
+      JOIN source.CONTENT AS there USING (sha1) JOIN source.${table} AS rows ON rows.owner = there.owner
       WHERE here.sha1 = ?`;
     run(copy, sha1);
   }
   const copyBases = `INSERT OR IGNORE INTO main.BASE SELECT key, bytes FROM main.CONTENT
     JOIN source.BASE ON key IN (torrent_base, manifest_base) WHERE sha1 = ?`;
-  if (key === 'owner') run(copyBases, sha1);
+  run(copyBases, sha1);
 }

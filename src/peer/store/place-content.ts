@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RenamedPaths } from '../disk/disk-names.ts';
-import { outsideWorkFolders, pathsOfWindows, storableName, storablePaths } from '../disk/disk-names.ts';
+import { outsideWorkFolders, storableName, storablePaths } from '../disk/disk-names.ts';
 import { unlikeWorkFolder } from '../disk/tree/own-names.ts';
 import type { PeerDatabase } from './database.ts';
+import { formerPaths } from './migrations/former-paths.ts';
 import { chooseName, type NameOptions, visibleName } from './ownership/saved-name.ts';
 import { notLikePart } from './part-names.ts';
 
@@ -20,7 +21,7 @@ export function placedAs(name: string, renamed: RenamedPaths): Placed {
   return { name, firstChoice: name, renamed };
 }
 
-/** Returns the names that a content had in the last run; undefined if only earlier releases have opened it. */
+/** Returns the names that a content had in the last run; undefined if they are not recorded. */
 export function placedAsBefore(database: PeerDatabase, sha1: string): Placed | undefined {
   const [saved, renamed] = [database.saved(sha1), database.renamed(sha1)?.paths];
   return saved && renamed && placedAs(saved.name, renamed);
@@ -53,8 +54,6 @@ export function placeDownload(options: NameOptions): Placed {
   }
   // A drive that is not mounted has no files either, so only another folder begins anew.
   const isNew = before === undefined || (hasMoved && !isThere);
-  const known = isNew
-    ? undefined
-    : (before.paths ?? (process.platform === 'darwin' ? pathsOfWindows(info) : undefined));
-  return { name, firstChoice, renamed: storablePaths({ ...place, former: known ?? new Map() }) };
+  const known: RenamedPaths = isNew ? new Map() : (before.paths ?? formerPaths(info));
+  return { name, firstChoice, renamed: storablePaths({ ...place, former: known }) };
 }

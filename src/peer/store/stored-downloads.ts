@@ -6,6 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { closeQuietly } from '../../runtime/files/sqlite-file.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
 import { BUSY_MS } from './database-format.ts';
+import { viewWithOwners } from './migrations/old-tables.ts';
 
 export interface StoredDownload {
   readonly sha1: string;
@@ -19,16 +20,16 @@ export interface StoredDownload {
   readonly isShared: number;
 }
 
-const downloads = (key: string) => `SELECT sha1, folder, name, ifnull(added, 0) AS added, shared & 1 AS isShared,
-  EXISTS (SELECT 1 FROM MADE WHERE MADE.${key} = CONTENT.${key}) AS isMade
+const DOWNLOADS = `SELECT sha1, folder, name, ifnull(added, 0) AS added, shared & 1 AS isShared,
+  EXISTS (SELECT 1 FROM MADE WHERE MADE.owner = CONTENT.owner) AS isMade
   FROM CONTENT JOIN SAVED USING (sha1) WHERE name = ? OR sha1 = ? ORDER BY added DESC`;
 
 /**
- * Returns the downloads and shares with this name or sha1 in any folder, the latest first. It changes nothing, because an earlier release
- * may be using the database. One that is missing, damaged or older than release 0.2.0 has none.
+ * Returns the downloads and shares with this name or sha1 in any folder, the latest first. It changes nothing, because
+ * another peer may be using the database.
  */
 export function storedDownloads(dataFolder: string, name = '', sha1 = ''): StoredDownload[] {
-  const rows = readOtherDatabase(dataFolder, (db) => db.prepare(downloads(keyOfEntries(db, 'main'))).all(name, sha1));
+  const rows = readOtherDatabase(dataFolder, (db) => db.prepare(DOWNLOADS).all(name, sha1));
   return rows as unknown as StoredDownload[];
 }
 
@@ -39,6 +40,7 @@ export function readOtherDatabase<Row>(dataFolder: string, query: (db: DatabaseS
   let db: DatabaseSync | undefined;
   try {
     db = new DatabaseSync(path, { readOnly: true, timeout: BUSY_MS });
+    viewWithOwners(db);
     return query(db);
   } catch {
     return [];
@@ -47,25 +49,14 @@ export function readOtherDatabase<Row>(dataFolder: string, query: (db: DatabaseS
   }
 }
 
-/** Returns `EntryRecord.requests` of a download, also from the jobs of releases 0.4.0 and 0.5.0. */
+/** Returns `EntryRecord.requests` of a download. */
 export function storedRequests(dataFolder: string, { folder, name }: StoredDownload): Record<string, string> {
-  const ofEntry = "SELECT key, value FROM ENTRY, json_each(state, '$.requests') WHERE folder = ? AND name = ?";
-  const ofJobs =
-    "SELECT id AS key, state ->> 'key' AS value FROM JOB WHERE kind = 'request' AND state ->> 'savedAs' = ?";
-  const rows = [
-    ...readOtherDatabase(dataFolder, (db) => db.prepare(ofJobs).all(name)),
-    ...readOtherDatabase(dataFolder, (db) => db.prepare(ofEntry).all(folder, name)),
-  ];
+  const sql = "SELECT key, value FROM ENTRY, json_each(state, '$.requests') WHERE folder = ? AND name = ?";
+  const rows = readOtherDatabase(dataFolder, (db) => db.prepare(sql).all(folder, name));
   return Object.fromEntries(rows.map(({ key, value }) => [key, value]));
 }
 
-/** Returns the column that joins FILE and MADE with CONTENT. Up to release 0.4.0, it was the sha1. */
-export function keyOfEntries(db: DatabaseSync, schema: string): 'owner' | 'sha1' {
-  const hasOwner = db.prepare("SELECT 1 FROM pragma_table_info('MADE', ?) WHERE name = 'owner'").get(schema);
-  return hasOwner ? 'owner' : 'sha1';
-}
-
-/** Returns whether a record says more about a path than another. Both exist after a crash in a move, and in release 0.3.0. */
+/** Returns whether a record says more about a path than another. Both can exist, for example after a crash in a move. */
 export function isBetter(one: StoredDownload, other: StoredDownload): boolean {
   return one.sha1 === other.sha1 ? one.isMade > other.isMade : one.added > other.added;
 }

@@ -50,7 +50,7 @@ export class StorageError extends CodedError<StorageCode> {
 
 /**
  * Opens `path` for writing, and creates the file and its folder if they do not exist. Other users can read neither.
- * Upgrades a file of an earlier release in one transaction and does not touch one of a later release. The journal is a
+ * Upgrades a file of a lower version in one transaction and does not touch one of a higher version. The journal is a
  * WAL. Whatever an earlier run has left in it is on the disk afterwards.
  * @throws {StorageError}
  */
@@ -99,7 +99,7 @@ export function openSqliteReader(path: string, format: SqliteFormat): DatabaseSy
 }
 
 /**
- * Upgrades a file that an earlier release may have written on another machine. Several threads may do this at the same
+ * Upgrades a file that may have a lower version, such as one from another machine. Several threads may do this at the same
  * time.
  * @throws {StorageError} if the file is missing, newer, foreign or damaged; it is unchanged then
  */
@@ -118,7 +118,7 @@ export function upgradeSqliteFile(path: string, format: SqliteFormat): void {
 }
 
 /**
- * Makes programs that do not support this feature level refuse the file from now on, release 0.1.0 too. Part of the
+ * Makes programs that do not support this feature level refuse the file from now on. Part of the
  * caller's transaction. The file keeps the highest level that was required.
  */
 export function requireLevel(db: DatabaseSync, level: number): void {

@@ -24,7 +24,7 @@ export function defaultDownloadFolders(data: string, isChosen: boolean, machine?
   const downloads = existsSync(named) ? named : join(homedir(), 'Downloads');
   // Some accounts of services have no home folder that they can write to.
   if (!existsSync(downloads) && !canCreate(downloads)) return [own];
-  // Release 0.2.0 and earlier ones saved everything in the data folder.
+  // The data folder may have downloads from before.
   const further = [...others, own].filter((folder) => existsSync(folder));
   return machine === undefined ? [downloads, ...further] : [join(downloads, machine), downloads, ...further];
 }

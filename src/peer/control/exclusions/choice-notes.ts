@@ -12,6 +12,7 @@ import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { VERSIONS_FOLDER } from '../../content/signing/version-counter.ts';
 import type { SourceChoices, Tick } from '../../disk/tree/source.ts';
+import type { Entry } from '../../paths/entry.ts';
 import { realFolder } from '../peer-folder.ts';
 
 /** It is part of the names of the files, so that no release writes to those of another format. */
@@ -33,6 +34,13 @@ export function choiceNotesOf({ scope }: { readonly scope: Scope }, userFolder: 
   const notes = byPeer.get(scope) ?? new ChoiceNotes(userFolder, (message) => scope.logger.warn(message));
   byPeer.set(scope, notes);
   return notes;
+}
+
+/** Returns the choices of a watched path as a note; nothing for any other entry. */
+export function watchedChoicesOf({ saved }: Entry): ChoiceNote[] {
+  if (saved?.source?.role !== 'watch') return [];
+  const { sha1, exclude, ticks, followLinks } = saved.source;
+  return [{ sha1, exclude, ticks, followLinks }];
 }
 
 /** No method rejects. */
@@ -65,8 +73,8 @@ export class ChoiceNotes {
    * Notes the choices of a share.
    * @param willOffer a correction is refused without the note, so it must then survive a power cut
    */
-  add(path: string, { sha1, exclude = [], ticks, followLinks }: ChoiceNote, willOffer = false): Promise<void> {
-    return this.#change(path, willOffer, (notes) => {
+  async add(path: string, { sha1, exclude = [], ticks, followLinks }: ChoiceNote, willOffer = false): Promise<void> {
+    await this.#change(path, willOffer, (notes) => {
       const same = sha1 === undefined ? undefined : notes.find((each) => each.sha1 === sha1);
       // Two commands for the same files have one delivery. A pattern of the first may be meant for a file that comes later.
       const earlier = same?.exclude?.filter((pattern) => !exclude.includes(pattern)) ?? [];
@@ -75,25 +83,27 @@ export class ChoiceNotes {
     });
   }
 
-  /** Takes over what an earlier release has stored elsewhere, unless the folder has notes already. */
-  adopt(path: string, stored: ChoiceNote[]): Promise<void> {
-    return this.#change(path, false, (notes) => (notes.length > 0 ? notes : stored));
+  /** For migrations. @returns whether the changed notes are on the disk */
+  rewrite(path: string, change: (notes: ChoiceNote[]) => ChoiceNote[]): Promise<boolean> {
+    return this.#change(path, true, change);
   }
 
-  #change(path: string, mustSync: boolean, change: (notes: ChoiceNote[]) => ChoiceNote[]): Promise<void> {
+  #change(path: string, mustSync: boolean, change: (notes: ChoiceNote[]) => ChoiceNote[]): Promise<boolean> {
     const file = this.#fileOf(path);
     return this.#writes.run(file, async () => {
       const before = await this.of(path);
       const all = change(before);
       const excluding = all.findLast(hasExclusions);
       const text = JSON.stringify(all.filter((each, at) => each === excluding || at >= all.length - MAX_NOTES));
-      if (isDeepStrictEqual(JSON.parse(text), before)) return;
+      if (isDeepStrictEqual(JSON.parse(text), before)) return true;
       try {
         await mkdir(dirname(file), { recursive: true, mode: PRIVATE_FOLDER });
         // Most folders have no exclusions, and their shares should not wait for the disk.
         await replaceFile(file, text, { isSynced: mustSync || excluding !== undefined, hasOtherWriters: true });
+        return true;
       } catch (error) {
         if (excluding) this.#warn(`cannot remember what is excluded from ${path}: ${(error as Error).message}`);
+        return false;
       }
     });
   }

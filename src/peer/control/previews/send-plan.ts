@@ -9,8 +9,8 @@ import { type DeliveryOrder, ordersOf } from '../deliveries/delivery-record.ts';
 import { withOrders } from '../deliveries/equal-paths.ts';
 import { pinnedRecord } from '../deliveries/pinned-record.ts';
 import type { ChoiceNotes } from '../exclusions/choice-notes.ts';
+import { watchedChoicesOf } from '../exclusions/choice-notes.ts';
 import { startingChoices } from '../exclusions/starting-choices.ts';
-import { storedChoicesOf } from '../exclusions/stored-choices.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError, unknownContent } from '../peer-error.ts';
 
@@ -94,7 +94,7 @@ async function choicesFor(
   notes: ChoiceNotes,
   delivered?: PeerContent,
 ): Promise<Pick<SendPlan, 'choices' | 'areChoicesUnknown'>> {
-  const all = [...storedChoicesOf(entry), ...(await notes.of(entry.path!))];
+  const all = [...watchedChoicesOf(entry), ...(await notes.of(entry.path!))];
   const own = all.findLast(({ sha1 = '' }) => (delivered ? sha1 === delivered.sha1 : entry.sha1s.includes(sha1)));
   const isDelivered = delivered !== undefined;
   // A single file leaves nothing out, and has no notes.

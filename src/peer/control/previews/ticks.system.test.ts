@@ -123,8 +123,9 @@ describe('a preview with ticks', { concurrency: true }, () => {
     const { id, sha1 } = await teacher.control.send(path, ['pupil'], { exclude });
     await rm(room.path('teacher-data/versions/choices'), { recursive: true });
     await teacher.peer.paths.entries.get(id)!.save({ choices: { sent: { sha1, exclude } } });
-    assert.deepEqual((await preview(teacher, { correct: id })).files.paths, ['log', 'questions']);
     await restart();
+    assert.equal(teacher.peer.paths.entries.get(id)!.saved.choices, undefined);
+    assert.deepEqual((await preview(teacher, { correct: id })).files.paths, ['log', 'questions']);
     await teacher.control.remove(id);
     assert.deepEqual((await preview(teacher, { share: path })).files.paths, ['log', 'questions']);
   });

@@ -11,7 +11,7 @@ import { IPV4_GROUP } from './local-discovery.ts';
 import { ENOUGH_ANSWERS } from './meeting-answers.ts';
 import { encodeNeighbourMessage } from './neighbour-messages.ts';
 import { ASK_AT_MS } from './roster.ts';
-import { PEER_PORT, sha1Of, TestNetwork } from './testing/test-network.ts';
+import { sha1Of, TestNetwork } from './testing/test-network.ts';
 
 const SIZE = 16;
 const WANTED = { left: undefined } as never;

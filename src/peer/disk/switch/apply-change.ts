@@ -235,7 +235,7 @@ function databasesIn({ leaving, arriving }: Change): Map<string, Displaced[]> {
   return Map.groupBy(members, databaseFor);
 }
 
-/** Entries of the old version keep their paths. Only release 0.3.0 moved those of the user too, for a moment. */
+/** Entries of the old version keep their paths. Only a journal with a `standIn` moves those of the user too. */
 function slotOf({ path, mark, becomes }: Displaced): string {
   return becomes ?? (mark === undefined ? `.swarmkeeper-${hash('sha1', path)}` : path);
 }

@@ -10,7 +10,7 @@ const bytes = z.string();
 const displaced = z.object({ path, mark: z.string().optional(), why: z.enum(['edited', 'added']) });
 const touched = z.object({ path, mode: z.int().min(0).max(0o7777).optional(), mtimeUs: z.number().optional() });
 const sha1 = z.string().regex(/^[0-9a-f]{40}$/);
-/** See `Bases`. Releases up to 0.4.0 stored all bytes whole. */
+/** See `Bases`. */
 const patched = z.union([bytes, z.object({ base: z.string().regex(/^[0-9a-f]{64}$/), patch: bytes })]);
 const mark = z.string().nullable();
 
@@ -46,11 +46,9 @@ export const JOURNAL = z.object({
   from: sha1,
   next: STORED_VERSION.extend({
     /** The files that both versions have under the same path. Those that are not in `looked` keep their rows. */
-    runs: z.array(z.object({ from: index, to: index, count: index })).optional(),
+    runs: z.array(z.object({ from: index, to: index, count: index })),
     /** The indexes of the files in the delta, with their marks when they were verified; null if one is not there. */
-    looked: z.array(z.tuple([index, mark])).optional(),
-    /** In place of both, releases up to 0.4.0 stored the marks of all files. */
-    marks: z.array(mark).optional(),
+    looked: z.array(z.tuple([index, mark])),
     /** The files that have the right bytes, but that this peer did not write. */
     foreign: z.array(index),
     /** Those of `foreign` that the user had added. */

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import type { z } from 'zod';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
+import { migratedRecord } from '../work-folders/migrations/former-records.ts';
 import type * as schemas from './journal-schemas.ts';
 import { UpdateError } from './update-error.ts';
 
 // The two files in a work folder that a later run depends on. Both are JSON.
 
-/** Format 1 is that of release 0.3.0, which knows only one disk. Format 2, of release 0.4.0, holds whole versions. */
 const FORMAT = 3;
 
 type Frozen<Value> = { readonly [Key in keyof Value]: Frozen<Value[Key]> };
@@ -45,9 +45,9 @@ export function readRetired(path: string): PreviousVersion['retired'] {
 export function parseRecord<Record>(path: string, text: string, schema: { parse(value: unknown): Record }): Record {
   let isNewer = false;
   try {
-    const parsed = JSON.parse(text);
-    isNewer = parsed.format > FORMAT;
-    if (![1, 2, FORMAT].includes(parsed.format)) throw new Error(`it has the format ${parsed.format}`);
+    const parsed = migratedRecord(JSON.parse(text));
+    isNewer = Number(parsed.format) > FORMAT;
+    if (parsed.format !== FORMAT) throw new Error(`it has the format ${parsed.format}`);
     return schema.parse(parsed);
   } catch (cause) {
     const problem = isNewer

@@ -15,12 +15,14 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { machineOf } from '../../../runtime/threads/machine.ts';
 
 import type { Source } from '../../disk/tree/source.ts';
-import { decodeRecord, ENDING, encodeRecord, FORMER_ENDING } from './hash-record.ts';
+import { decodeRecord, ENDING, encodeRecord } from './hash-record.ts';
+import { FORMER_ENDING, migrateRecord } from './migrations/v3-record.ts';
 import { type Hashed, isSmall } from './torrent-plan.ts';
 
 /** The folder in the folder of the user's peers. All of them use it. */
 export const HASHES_FOLDER = 'hashes';
 
+const COPIES_ENDING = '.v3.copies';
 const RECORD_NAME = /^[0-9a-f]{40}(\.watched|\.sent)?\.v[234](\.copies)?$/;
 /** A record that was not used for this long is deleted. */
 export const KEPT_MS = 180 * 24 * 60 * 60 * 1_000;
@@ -64,9 +66,11 @@ export class HashMemory {
   async recall(path: string, use: PathUse): Promise<Hashed | undefined> {
     const file = this.#fileOf(path, use);
     await this.#writes.drained();
-    const now = new Date(this.#unixMs());
-    // Writing a record deletes the former one. So if that is there, an older release has used the path last.
-    return this.#held.get(file)?.hashed ?? (await read(file + FORMER_ENDING, now)) ?? (await read(file + ENDING, now));
+    const held = this.#held.get(file);
+    if (held) return held.hashed;
+    const failed = ({ message }: Error) => this.#scope.logger.warn(`${path} may be hashed again: ${message}`);
+    await this.#writes.run(() => migrateRecord(file).catch(failed));
+    return await read(file + ENDING, new Date(this.#unixMs()));
   }
 
   /** Returns the record for this use, or else any other one of the path. Never rejects. */
@@ -119,7 +123,7 @@ export class HashMemory {
 
   /** Returns the folder for copies of the busy files of a watched path. It expires like the records. */
   copiesOf(path: string): string {
-    return `${this.#fileOf(path, 'watched')}${FORMER_ENDING}.copies`;
+    return `${this.#fileOf(path, 'watched')}${COPIES_ENDING}`;
   }
 
   async #write(path: string, file: string, hashed: Hashed): Promise<void> {

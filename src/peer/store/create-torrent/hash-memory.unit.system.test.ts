@@ -27,8 +27,9 @@ import { foundAt } from '../../disk/tree/found-files.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { HashMemory, KEPT_MS } from './hash-memory.ts';
-import { decodeRecord, ENDING, FORMER_ENDING } from './hash-record.ts';
+import { decodeRecord, ENDING } from './hash-record.ts';
 import { type MakeTorrentOptions, makeTorrent } from './make-torrent.ts';
+import { FORMER_ENDING } from './migrations/v3-record.ts';
 import { findSource } from './source-files.ts';
 import { type Hashed, planTorrent } from './torrent-plan.ts';
 

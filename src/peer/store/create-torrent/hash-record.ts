@@ -3,39 +3,17 @@
 import { hash } from 'node:crypto';
 import { type FileColumns, newMemory } from '../../../bittorrent/files/file-columns.ts';
 import { FileTable } from '../../../bittorrent/files/file-table.ts';
-import { parsedState } from '../../disk/stored-state.ts';
-import { arrangedFiles, type FoundFiles, FoundFilesBuilder } from '../../disk/tree/found-files.ts';
+import type { FoundFiles } from '../../disk/tree/found-files.ts';
 import type { Hashed } from './torrent-plan.ts';
 
 /** Another format gets another ending, so a release never reads a record that it does not know. */
 export const ENDING = '.v4';
-/** Of releases 0.4.0 to 0.6.0. */
-export const FORMER_ENDING = '.v3';
 const CHECKSUM_BYTES = 20;
 
 interface HashRecord extends Omit<Hashed, 'files'> {
   readonly columns: Omit<FileColumns, 'memory'> & { readonly memory: Uint8Array };
   readonly files: Omit<FoundFiles, 'table'>;
 }
-
-interface FormerRecord extends Omit<Hashed, 'files'> {
-  /** Each is a JSON list of `FormerRow`. */
-  readonly batches: readonly string[];
-  /** See `Arrangement`. Release 0.4.0 has no names. */
-  readonly order: Int32Array;
-  readonly padNames?: readonly string[];
-}
-
-type FormerRow = [
-  path: string[],
-  length: number,
-  executable: boolean,
-  mode: number,
-  mtimeUs: number,
-  changed: string,
-  inode: string,
-  isSettled: boolean,
-];
 
 export function encodeRecord({ files: { table, ...files }, ...hashed }: Hashed): Uint8Array {
   const columns = { ...table.columns, memory: new Uint8Array(table.columns.memory) };
@@ -49,30 +27,21 @@ export function encodeRecord({ files: { table, ...files }, ...hashed }: Hashed):
   return whole;
 }
 
-/** Reads either format. Returns undefined if the record is damaged. */
+/** Returns undefined if the record is damaged. */
 export function decodeRecord(whole: Uint8Array): Hashed | undefined {
-  const bytes = whole.subarray(CHECKSUM_BYTES);
-  if (!hash('sha1', bytes, 'buffer').equals(whole.subarray(0, CHECKSUM_BYTES))) return undefined;
-  const record = v8().deserialize(bytes) as HashRecord | FormerRecord;
-  if ('batches' in record) return fromFormer(record);
+  const record = checkedValue<HashRecord>(whole);
+  if (record === undefined) return undefined;
   const { columns, files, ...hashed } = record;
   const memory = newMemory(columns.memory.length);
   new Uint8Array(memory).set(columns.memory);
   return { ...hashed, files: { ...files, table: new FileTable({ ...columns, memory }) } };
 }
 
-function fromFormer({ batches, order, padNames = [], ...hashed }: FormerRecord): Hashed {
-  const builder = new FoundFilesBuilder();
-  for (const batch of batches) {
-    for (const [path, length, executable, mode, mtimeUs, changed, inode, isSettled] of JSON.parse(
-      batch,
-    ) as FormerRow[]) {
-      const state = parsedState({ bytes: length, changed, inode });
-      builder.add({ path, length, executable, mode, mtimeUs, state, isSettled });
-    }
-  }
-  // The format has no name of the folder, and no comparison needs one.
-  return { ...hashed, files: arrangedFiles(builder.finish(''), { order, padNames }) };
+/** Returns the value in a record of any format; undefined if its checksum is wrong. */
+export function checkedValue<Value>(whole: Uint8Array): Value | undefined {
+  const bytes = whole.subarray(CHECKSUM_BYTES);
+  const isWhole = hash('sha1', bytes, 'buffer').equals(whole.subarray(0, CHECKSUM_BYTES));
+  return isWhole ? v8().deserialize(bytes) : undefined;
 }
 
 /** Loading it takes milliseconds, and many peers share nothing. */

@@ -1,5 +1,5 @@
 // Releases 0.4.0 and 0.5.0 kept seven kinds of job in the table JOB, each under another kind of ID. This gives each job
-// to the entry of its path. The table stays, empty, because a `get` of such a release may still have the database open.
+// to the entry of its path.
 //
 //   kind       its ID                                          becomes the entry's
 //   content    the sha1                                        contents[sha1]
@@ -14,7 +14,8 @@ import { hash } from 'node:crypto';
 import { basename, dirname } from 'node:path';
 import type { Place } from '../../disk/work-folders/place.ts';
 import type { PeerDatabase } from '../database.ts';
-import type { EntryRow, FormerJob } from '../entry-table.ts';
+import type { EntryRow } from '../entry-table.ts';
+import type { FormerJob } from './job-table.ts';
 
 /** The fields of any kind that the conversion reads. All others are copied. */
 interface JobState {
@@ -36,7 +37,8 @@ interface Draft extends Pick<EntryRow, 'folder' | 'name'> {
 
 /** @throws {StorageError} */
 export function convertFormerJobs(database: PeerDatabase): void {
-  database.entries.replaceFormerJobs((jobs) => {
+  database.entries.rewrite(() => {
+    const jobs = database.formerJobs.takeAll();
     const conversion = new Conversion(database);
     // An update tells the place of a content that has no rows yet.
     const updatesFirst = jobs.toSorted((a, b) => Number(b.kind === 'update') - Number(a.kind === 'update'));

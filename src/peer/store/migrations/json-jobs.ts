@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import type { PeerDatabase } from '../database.ts';
-import type { FormerJob } from '../entry-table.ts';
+import type { FormerJob } from './job-table.ts';
 
 type Job = readonly [kind: FormerJob['kind'], id: string, state: object];
 
@@ -132,7 +132,7 @@ function importEach(database: PeerDatabase, folder: string, ending: string, pars
 }
 
 function move(database: PeerDatabase, path: string, jobs: readonly Job[]): void {
-  for (const [kind, id, state] of jobs) database.entries.addFormerJob({ kind, id, state: JSON.stringify(state) });
+  for (const [kind, id, state] of jobs) database.formerJobs.add({ kind, id, state: JSON.stringify(state) });
   removeFile(path);
 }
 

@@ -56,7 +56,7 @@ function hasOnlyKnownNames({ name, files }: ContentInfo, old: LiveVersion): bool
   if (old.renamed.size > 0 || name !== old.savedAs) return false;
   const unknown = outsideRuns(compareTables(old.info.files, files), files.length);
   if (unknown.some((index) => files.isStored(index))) return false;
-  // Release 0.3.0 has stored such names as they are.
+  // The old version may have such a name unchanged; see `outsideWorkFolders`.
   return !hasName(files, isLikeWorkFolder, mayBeWorkFolder);
 }
 

@@ -65,7 +65,7 @@ export function handOverOf(place: Place, switched: Switched, verified?: Verified
       manifestHash: next.manifestHash,
       version: stored.version === undefined ? undefined : bytesOf(stored.version),
       chunks: [...have].map((piece) => piece * next.info.pieceLength),
-      runs: stored.runs ?? [],
+      runs: stored.runs,
       files: newEntries(journal, next, have, live, verified),
       madeFolder: top?.kind === 'folder' ? madeFolderOf(stored, top.identity) : undefined,
       isAtomic: folder !== place.folder,
@@ -84,7 +84,7 @@ function newEntries(
   verified: Verified | undefined,
 ): NewEntries {
   const { files } = next.info;
-  const looked = stored.looked ?? [...(stored.marks ?? []).entries()];
+  const { looked } = stored;
   const retouched = new Set(change.files.map(({ path }) => path));
   const changed = new Set(changedPaths(change));
   // A second name changes the state of a file too.

@@ -64,7 +64,7 @@ export class PublishedDatabases {
     return this.#old.isRepublished(own, this.#next, theirs);
   }
 
-  /** Returns whether a companion holds no data in either version. Releases up to 0.5.0 publish such files. */
+  /** Returns whether a companion holds no data in either version. A torrent from elsewhere may list such files. */
   #isScratch(path: string): boolean {
     const bytes = Math.max(bytesIn(this.#old, path), bytesIn(this.#next, path));
     return isScratchFile(this.#live.at(path), bytes);

@@ -95,8 +95,7 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   const { sha1, folder, metainfo, copies, version } = wanted;
   const isAsked = wanted.purpose === 'get';
   const before = database.saved(sha1);
-  // The folder of a shared content may be on a drive that is not mounted. Release 0.1.0 did not record which contents
-  // are shared.
+  // The folder of a shared content may be on a drive that is not mounted. A content without a row in SAVED may be shared.
   const isSource = !isAsked && (before?.isShared ?? database.hasContent(sha1));
   let mounts = isSource || isAsked ? undefined : requireMounted(database, wanted, torrent);
   // A share has no disks to guard, and the closure would keep the variables of this function in memory.

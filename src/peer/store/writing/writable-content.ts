@@ -14,6 +14,7 @@ import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import type { AppliedManifest } from '../applied-manifest.ts';
 import type { ChunkStore } from '../chunk-store.ts';
 import type { PeerDatabase } from '../database.ts';
+import { hasIgnoredLinks } from '../migrations/ignored-links.ts';
 import { hasHash, hashOfPiece } from '../piece-hash.ts';
 import { requireSpace } from '../require-space.ts';
 import type {
@@ -264,8 +265,8 @@ export class WritableContent {
       return { changed, news: store.takeNews(), notCopied: undefined };
     }
     const userModified = store.userModified();
-    // New links would bring back a folder that the user has moved since an earlier release finished it.
-    const isLeftAlone = this.parts.applied?.hasIgnoredLinks && userModified?.files.some(({ isMissing }) => isMissing);
+    const hasMissing = userModified?.files.some(({ isMissing }) => isMissing);
+    const isLeftAlone = hasMissing && hasIgnoredLinks(this.#writer.database, this.parts.info);
     const applied = isLeftAlone ? undefined : this.parts.applied;
     // Missing chunks would make it apply the manifest again, and bring back the folders that the user has moved.
     if (applied && !(userModified && applied.isDone)) yield* applied.prepare();

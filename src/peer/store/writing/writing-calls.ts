@@ -1,15 +1,12 @@
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { loadNative } from '../../../net/platform.ts';
 import { withBytes } from '../../../runtime/free-buffer.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { type Answers, moving } from '../../../runtime/threads/thread-messages.ts';
-import { PEER_FILE } from '../../base/peer-file.ts';
 import { bytesOf } from '../../disk/state-table.ts';
 import { storedInfo, takeInfo } from '../content-info.ts';
-import { PeerDatabase } from '../database.ts';
 import { earlierBlob } from '../earlier-blob.ts';
 import { storedVersion } from '../earlier-version.ts';
+import { openMigrated } from '../migrations/open-migrated.ts';
 import { bytesIn, isUnfinished, recordAt } from '../stage/records.ts';
 import { notOpen, type OpenedContent, type WritingCalls, type WritingThreadOptions } from '../storage-messages.ts';
 import { inOrderOfContent } from './content-order.ts';
@@ -23,12 +20,8 @@ import type { WritableContent } from './writable-content.ts';
 export async function writingCalls(scope: Scope, options: WritingThreadOptions): Promise<Answers<WritingCalls>> {
   const { dataFolder, isTemporary } = options;
   const native = await loadNative(() => import('../../disk/linux-file-calls.ts'));
-  const database = PeerDatabase.open(join(dataFolder, PEER_FILE), scope.clock, isTemporary);
+  const database = await openMigrated(dataFolder, scope, isTemporary);
   scope.defer(() => database.close());
-  if (readdirSync(dataFolder).some((name) => /^(contents\.json|following\.json|updates|followed)$/.test(name))) {
-    (await import('../migrations/json-jobs.ts')).importJobs(database, dataFolder);
-  }
-  if (database.entries.hasFormerJobs()) (await import('../migrations/former-jobs.ts')).convertFormerJobs(database);
   const write = (isDurable: boolean, change: () => void) => (isDurable ? change() : database.withoutSyncs(change));
   let contents: OpenContents | undefined;
   // Half of this thread's code, which a peer without contents does not need.

@@ -12,7 +12,7 @@ const FOLDERS = '{bench,demo,docs,fuzz,packaging,sim,src,test,web}';
 const MAX_README_WORDS = 750;
 const MAX_GUIDE_WORDS = 5000;
 const MAY_NAME_OLD_RELEASES = new Set([
-  'docs/reference/older-releases.md',
+  'docs/reference/peer.md',
   'docs/operating/upgrading.md',
   'docs/CONTRIBUTING.md',
 ]);

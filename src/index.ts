@@ -46,7 +46,7 @@ export interface RunningPeer extends PeerControl {
 
 export interface WaitingOffer {
   /** Distinguishes offers of one content. */
-  readonly id?: string | undefined;
+  readonly id: string;
   readonly sha1: string;
   readonly name: string;
   readonly size: number;

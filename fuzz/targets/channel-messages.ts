@@ -15,12 +15,12 @@ export const channelMessages: Target = {
   name: 'channel-messages',
   covers: ['peer/sending/private/channel-messages.ts'],
   refusals: [ChannelError],
-  tokens: ['4:kind', '5:hello', '5:peers', '6:secret', '5:bytes', '4:port', '10:isNewcomer', '15:findsNeighbours'],
+  tokens: ['4:kind', '5:hello', '5:peers', '6:secret', '5:bytes', '4:port', '10:isNewcomer'],
   sample(random) {
     const port = random.integer(1, 65_535);
     const proof = exactBytes(random, NONCE_BYTES);
     const messages: ChannelMessage[] = [
-      { kind: 'hello', calledAs: anyText(random), port, takesPass: random.chance(0.5) },
+      { kind: 'hello', calledAs: anyText(random), port },
       { kind: 'terms', proof, confirms: random.chance(0.5), signature: anyBytes(random, 70) },
       { kind: 'accept', proof },
       {

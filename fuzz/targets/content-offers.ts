@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { DELIVERY_MODES } from '../../src/peer/sending/delivery-mode.ts';
 import { MAX_TEXT_BYTES } from '../../src/peer/sending/message-fields.ts';
 import { decodeMessage, encodeMessage } from '../../src/peer/sending/offer-messages.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
@@ -19,9 +20,11 @@ export const contentOffers: Target = {
     const texts = () => anyList(random, 5, () => anyText(random));
     if (random.chance(0.3)) {
       const about = { name, labels: texts(), addresses: texts(), version: anyText(random), hasKey: random.chance(0.5) };
-      const newer = random.chance(0.5) && { keyMark: run, member: machine, port: 1 };
-      return encodeMessage({ kind: 'hello', run, machine, instance: challenge, ...about, ...newer });
+      const optional = random.chance(0.5) && { protocol: 2, keyMark: run, member: machine, port: 1 };
+      return encodeMessage({ kind: 'hello', run, machine, instance: challenge, ...about, ...optional });
     }
+    if (random.chance(0.1))
+      return encodeMessage({ kind: 'foreignOffer', infoHash, run, port: 1, from: name, to: texts() });
     if (random.chance(0.5)) {
       const to = texts();
       const echo = random.pick([undefined, challenge]);
@@ -36,15 +39,17 @@ export const contentOffers: Target = {
         to,
         echo,
         isInvitation: random.pick([undefined, true] as const),
-        isMirror: random.pick([undefined, true] as const),
+        mode: random.pick(DELIVERY_MODES),
       });
     }
     const state = random.pick(['asked', 'done', 'paused'] as const);
     const progress = { state, bytesDone: anyNumber(random), bytesPerSecond: 0, reason: random.pick([undefined, name]) };
     const replaced = { replacedIn: name, replacedFiles: anyNumber(random) };
-    const newer = random.chance(0.5) && { instance: run, port: 1, alsoCalled: texts(), ...replaced };
     return encodeMessage({
-      kind: 'report',
+      kind: random.pick(['report', 'refusal'] as const),
+      instance: run,
+      port: 1,
+      alsoCalled: texts(),
       infoHash,
       run,
       challenge,
@@ -52,7 +57,7 @@ export const contentOffers: Target = {
       name,
       calledAs: 'all',
       ...progress,
-      ...newer,
+      ...(random.chance(0.5) && replaced),
     });
   },
   check(input) {

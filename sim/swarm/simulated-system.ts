@@ -22,7 +22,6 @@ const BUILTINS: Record<string, string> = {
 const STAND_INS: Record<string, string> = {
   'bittorrent/metainfo-create.ts': './stand-ins/metainfo-create.ts',
   'peer/disk/copy-bytes.ts': './stand-ins/copy-bytes.ts',
-  'peer/sending/offer-messages.ts': './stand-ins/offer-messages.ts',
   'peer/store/piece-hash.ts': './stand-ins/piece-hash.ts',
   'peer/store/reading/reading.ts': './stand-ins/reading.ts',
   'peer/store/shared-buffers.ts': './stand-ins/shared-buffers.ts',

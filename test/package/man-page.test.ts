@@ -5,7 +5,7 @@ import { manPage } from '../../packaging/man-page.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { missingPrograms } from '../harness/programs.ts';
 
-test('the manual page is valid and has every option but --mirror', { skip: missingPrograms('groff') }, async () => {
+test('the manual page is valid and has every option', { skip: missingPrograms('groff') }, async () => {
   const program = await createProgram();
   const { stdout, stderr } = spawnSync('groff', ['-man', '-ww', '-Tascii', '-P-cbou'], {
     input: manPage(program),
@@ -15,7 +15,7 @@ test('the manual page is valid and has every option but --mirror', { skip: missi
   for (const command of program.commands) {
     assert.match(stdout, new RegExp(`^ +${command.name()}\\b`, 'm'));
     for (const { flags } of command.options) {
-      assert.equal(stdout.includes(flags), flags !== '--mirror', `${command.name()} ${flags}`);
+      assert.ok(stdout.includes(flags), `${command.name()} ${flags}`);
     }
   }
 });

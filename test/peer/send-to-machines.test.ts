@@ -222,7 +222,7 @@ test('the cause is also told if the machine answers only after a warning that no
   assert.match(stderr, /did you mean "library"/);
 });
 
-test('`accept --all` sorts by sender and leaves mirrors waiting, and `remove --finished` keeps the files', async (t) => {
+test('`accept --all` sorts by sender and leaves updates waiting, and `remove --finished` keeps the files', async (t) => {
   const stage = await Stage.open(t, cluster);
   const { api } = await startPeer(stage, 'teacher');
   const tell = (...args: string[]) => runSwarmkeeper([...args, '--data', stage.path('teacher'), '--json']);
@@ -232,7 +232,7 @@ test('`accept --all` sorts by sender and leaves mirrors waiting, and `remove --f
     stage.run('send', stage.path('answer.txt'), '--to', 'all'),
     stage.run('share', stage.path('public.txt'), '--to', 'all', '--wait'),
   ];
-  stage.run('send', stage.path('mirror'), '--to', 'all', '--mirror');
+  stage.run('send', stage.path('mirror'), '--to', 'all', '--update');
   const heard = await listenTo(t, `${api}/events`);
   await waitFor('three offers', () => heard.some(({ data }) => (data as PeerSnapshot).offers?.length === 3));
   assert.equal(await count('accept'), 3);

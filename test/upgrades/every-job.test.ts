@@ -7,17 +7,17 @@ import { requirePeer } from '../../src/api/peer/client/find-peer.ts';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { mixedPeers } from './mixed-peers.ts';
+import { oldPeers } from './mixed-peers.ts';
 import { releaseOf } from './releases.ts';
 
 const NOBODY_HAS = '7'.repeat(40);
 const TOKEN = 'Bearer only-for-me';
 
 test('a killed peer of 0.5.0 with every kind of job opens whole, and finishes them', async (t) => {
-  await using peers = await mixedPeers(t, releaseOf('0.5.0'));
+  await using peers = await oldPeers(t, releaseOf('0.5.0'));
   const { stage } = peers;
   const site = await TestSite.start(t, { stops: ['hold'] });
-  const folder = stage.path('old-in');
+  const folder = stage.path('user-in');
   const write = (path, files) => writeEntries(stage.path(path), entriesOf(files));
   const equals = (name, files) =>
     waitFor(name, () => isDeepStrictEqual(readEntries(`${folder}/${name}`), entriesOf(files)));
@@ -27,12 +27,13 @@ test('a killed peer of 0.5.0 with every kind of job opens whole, and finishes th
     t.after(() => control.close());
     return { peer, control };
   };
-  const { control: publisher } = await start('new');
+  const first = await start('publisher');
+  let publisher = first.control;
   const publish = async (name, text) => {
     write(name, { text });
     return (await publisher.share(stage.path(name))).sha1;
   };
-  let { peer, control } = await start('old');
+  let { peer, control } = await start('user');
   const get = async (what, options) => await (await control.get(what, options)).completed();
 
   await get(await publish('followed', 'one'), { follow: true });
@@ -62,7 +63,7 @@ test('a killed peer of 0.5.0 with every kind of job opens whole, and finishes th
   const kill = async () => {
     peer.kill('SIGKILL');
     await peer.ended();
-    using db = new DatabaseSync(stage.path('old/peer/peer.db'), { readOnly: true });
+    using db = new DatabaseSync(stage.path('user/peer/peer.db'), { readOnly: true });
     const kinds = db.prepare('SELECT DISTINCT kind FROM JOB ORDER BY kind').all();
     return kinds.map(({ kind }) => kind).join(' ');
   };
@@ -70,12 +71,15 @@ test('a killed peer of 0.5.0 with every kind of job opens whole, and finishes th
   const before = await shown();
   assert.equal(await kill(), 'awaited content delivery policy request update url');
 
+  first.peer.kill('SIGTERM');
+  await first.peer.ended();
   peers.upgrade();
-  ({ peer, control } = await start('old'));
+  publisher = (await start('publisher')).control;
+  ({ peer, control } = await start('user'));
   assert.deepEqual(await shown(), before);
   const firstIds = await ids();
   assert.equal(await kill(), '');
-  ({ peer, control } = await start('old'));
+  ({ peer, control } = await start('user'));
   assert.deepEqual([await shown(), await ids()], [before, firstIds]);
 
   for (const sha1 of updates) await publisher.resume(sha1);
@@ -85,5 +89,5 @@ test('a killed peer of 0.5.0 with every kind of job opens whole, and finishes th
   await waitFor('the URL', async () => (await control.status(url.sha1)).state === 'seeding');
   assert.ok(readFileSync(`${folder}/file.bin`).equals(site.bytes));
   assert.equal(site.requests.at(-1).headers.authorization, TOKEN);
-  for (const file of globSync(stage.path('old/peer/peer.db*'))) assert.ok(!readFileSync(file).includes(TOKEN), file);
+  for (const file of globSync(stage.path('user/peer/peer.db*'))) assert.ok(!readFileSync(file).includes(TOKEN), file);
 });

@@ -4,29 +4,24 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
-import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
-import { LAST_RELEASE, releasesFrom } from './releases.ts';
+import { oldPeers } from './mixed-peers.ts';
+import { releasesFrom } from './releases.ts';
 
 /** Long enough for later versions to keep its pieces, by means of pad files. */
 const same = randomBytes(600_000).toString('hex');
 
 for (const release of releasesFrom('0.3.0')) {
-  // In killed-switch.test.ts, the last release follows a new peer and is upgraded.
-  const directions = release === LAST_RELEASE ? [DIRECTIONS[0], ...inSoak(DIRECTIONS[1])] : DIRECTIONS;
-  for (const [from, to] of directions) {
-    const who = from === 'old' ? `a new peer follows ${release.version}` : `${release.version} follows a new peer`;
-    test(`${who}, keeps its user's work, and continues after an upgrade`, async (t) => {
-      await using peers = await mixedPeers(t, release);
+  test(`a follower of ${release.version} continues after an upgrade, and keeps its user's work`, async (t) => {
+      await using peers = await oldPeers(t, release);
       const { stage } = peers;
       const publish = (entries: Record<string, string>) => writeEntries(stage.path('lesson'), entriesOf(entries));
       const watch = async () => {
-        const share = peers.run(from, 'share', stage.path('lesson'), '--watch');
+        const share = peers.run('publisher', 'share', stage.path('lesson'), '--watch');
         await share.until('it seeds', () => share.jsonLines.find(({ event }) => event === 'seeding'));
         return share;
       };
-      const follow = () => peers.run(to, 'get', 'lesson', '--follow', '-o', stage.path('out'));
+      const follow = () => peers.run('follower', 'get', 'lesson', '--follow', '-o', stage.path('out'));
 
       const first = { task: 'one', same, edited: 'old', 'gone/file': 'gone' };
       publish(first);
@@ -62,5 +57,4 @@ for (const release of releasesFrom('0.3.0')) {
       follower = follow();
       await arrives(third);
     });
-  }
 }

@@ -1,4 +1,4 @@
-// Release 0.6.0 neither names a hand-out nor knows classes. Either side may be upgraded first.
+// Release 0.6.0 neither names a hand-out nor knows classes.
 
 import assert from 'node:assert/strict';
 import { globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -70,11 +70,11 @@ async function lesson(t) {
   };
 }
 
-test('a hand-out of 0.6.0 keeps its count, and a pupil with 0.6.0 gets the clean copy of a new class', async (t) => {
+test('a hand-out of 0.6.0 keeps its count, and a new class gets a clean copy after the upgrade', async (t) => {
   const { handOut, handIn, upgrade, counts, newClass, copy, answers } = await lesson(t);
   await handOut('--background');
   await handIn('exam', 'first');
-  await upgrade('teacher');
+  await Promise.all(['teacher', 'pupil'].map(upgrade));
   assert.deepEqual(await counts(), ['1 of 1']);
   await newClass();
   assert.equal(readFileSync(await copy('exam (2)'), 'utf8'), 'Answer:');
@@ -83,14 +83,13 @@ test('a hand-out of 0.6.0 keeps its count, and a pupil with 0.6.0 gets the clean
   assert.deepEqual(answers(), ['first', 'second']);
 });
 
-test('an upgraded pupil answers a teacher with 0.6.0, and names the hand-out once both have upgraded', async (t) => {
+test('a copy that 0.6.0 has received names its hand-out once that is sent again', async (t) => {
   const { handOut, handIn, upgrade, list, answers } = await lesson(t);
-  await upgrade('pupil');
   await handOut();
   await handIn('exam', 'first');
   await handIn('exam', 'second');
   assert.ok(answers().includes('second'));
-  await upgrade('teacher');
+  await Promise.all(['teacher', 'pupil'].map(upgrade));
   await handOut();
   await handIn('exam', 'Answer:');
   assert.match(await list(), /exam: 1 of 1 has handed in since .*\n {2}\S+: handed in unchanged\n/);

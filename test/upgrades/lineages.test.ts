@@ -1,4 +1,5 @@
-// Release 0.6.0 signs an update from another folder with the key of the first one. Either side may be upgraded first.
+// Release 0.6.0 signs an update from another folder with the key of the first one. The machine keeps that key
+// through its upgrade.
 
 import assert from 'node:assert/strict';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -53,24 +54,18 @@ async function farm(t, verb) {
 }
 
 for (const verb of ['send', 'share']) {
-  for (const [first, second] of [
-    ['sender', 'node'],
-    ['node', 'sender'],
-  ]) {
-    test(`${verb}: nightly updates continue if the ${first} is upgraded first`, async (t) => {
-      const { upgrade, deliver, kept } = await farm(t, verb);
-      await deliver('1', 'one', '--update');
-      await deliver('2', 'two', '--update');
-      await upgrade(first);
-      await deliver('3', 'three', '--update');
-      await deliver('4', 'four', '--update');
-      await upgrade(second);
-      await deliver('4', 'corrected', '--keep-edits');
-      await deliver('4', 'five', '--update');
-      await deliver('1', 'six', '--update');
-      assert.deepEqual(kept(), ['four']);
-    });
-  }
+  test(`${verb}: nightly updates of 0.6.0 continue after the upgrade`, async (t) => {
+    const { upgrade, deliver, kept } = await farm(t, verb);
+    await deliver('1', 'one', '--update');
+    await deliver('2', 'two', '--update');
+    await upgrade('sender');
+    await upgrade('node');
+    await deliver('2', 'corrected', '--keep-edits');
+    await deliver('2', 'three', '--update');
+    await deliver('1', 'four', '--update');
+    await deliver('3', 'five', '--update');
+    assert.deepEqual(kept(), ['two']);
+  });
 
   test(`${verb}: a stored update of 0.6.0 keeps the files of another folder after the upgrade`, async (t) => {
     const { start, stop, upgrade, attempt, deliver, texts, kept } = await farm(t, verb);
@@ -80,18 +75,6 @@ for (const verb of ['send', 'share']) {
     await upgrade('sender');
     await upgrade('node');
     await waitFor('the update', () => texts('app')[0] === 'beach' && kept().length > 0);
-    assert.deepEqual(kept(), ['wedding']);
-  });
-
-  test(`${verb}: 0.6.0 gets no update that would delete another folder, until it is upgraded`, async (t) => {
-    const { upgrade, attempt, deliver, texts, kept } = await farm(t, verb);
-    await deliver('2025', 'wedding');
-    await upgrade('sender');
-    const { code, stdout, stderr } = await attempt('2026', 'beach', '--update', '--wait');
-    assert.deepEqual([code, texts('app')], [1, ['wedding']]);
-    assert.match(stdout + stderr, /another source folder/);
-    await upgrade('node');
-    await deliver('2026', 'beach', '--update');
     assert.deepEqual(kept(), ['wedding']);
   });
 }

@@ -3,9 +3,9 @@ import { globSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { oldPeers } from './mixed-peers.ts';
-import { peerFormatsFrom, programOf } from './releases.ts';
+import { peerFormatsFrom } from './releases.ts';
 
 for (const release of peerFormatsFrom('0.5.0')) {
   test(`the deliveries of ${release.version} continue after an upgrade`, async (t) => {
@@ -13,10 +13,10 @@ for (const release of peerFormatsFrom('0.5.0')) {
     const { stage } = peers;
     writeFileSync(stage.path('key'), formatMemberKey(generateMemberKey()));
     const key = ['--key-file', stage.path('key')];
-    const send = async (name: string, to: string) => {
+    const send = async (name: string, to: string, ...options: string[]) => {
       await stage.write(name, 1_000);
       const { code, stderr } = await peers
-        .run('sender', 'send', stage.path(name), '--to', to, '--background', ...key)
+        .run('sender', 'send', stage.path(name), '--to', to, '--background', ...key, ...options)
         .ended();
       assert.equal(code, 0, stderr);
     };
@@ -40,12 +40,12 @@ for (const release of peerFormatsFrom('0.5.0')) {
       });
     const counts = async () =>
       Object.entries(await deliveries())
-        .map(([name, { state, to, until, done, total }]) => [name, state, to, until, done, total])
+        .map(([name, { state, mode, to, until, done, total }]) => [name, state, mode, to, until, done, total])
         .sort();
 
     const early = await peers.peer('early', '--label', 'early', ...key);
     const old = await useApiOf(await peers.peer('sender', ...key));
-    await send('open', 'early,late');
+    await send('open', 'early,late', release.version === '0.5.0' ? '--mirror' : '--update');
     await send('ended', 'early');
     await reach('open', 'open', 1);
     await reach('ended', 'complete', 1);
@@ -65,18 +65,6 @@ for (const release of peerFormatsFrom('0.5.0')) {
     const after = await counts();
     await stop(upgraded);
 
-    const backArgs = ['peer', '--api-port', '0', '--data', stage.path('sender'), ...key, ...stage.args];
-    await using back = new SwarmkeeperProcess(backArgs, { program: await programOf(release) });
-    if (release.version === '0.5.0') {
-      const { code, stdout, stderr } = await back.ended();
-      assert.equal(code, 1);
-      assert.match(stdout + stderr, /NEWER_VERSION/);
-    } else {
-      // Later releases have today's format of `peer.db`, so they open it.
-      await useApiOf(back);
-      assert.deepEqual(await counts(), after);
-      await stop(back);
-    }
     await useApiOf(await peers.peer('sender', ...key));
     assert.deepEqual(await counts(), after);
   });

@@ -18,7 +18,7 @@ type Command = (peer: LocalPeer, row: Row, path: string) => Promise<unknown>;
 /** The peer must refuse each of these for any complete row that is neither watched nor updated. */
 const IMPOSSIBLE: Readonly<Record<string, Command>> = {
   'send to nobody': (peer, _, path) => peer.send(path, []),
-  'send in two modes': (peer, _, path) => peer.send(path, ['dan'], { mirror: true, keepEdits: true }),
+  'send in two modes': (peer, _, path) => peer.send(path, ['dan'], { update: true, keepEdits: true }),
   'send a missing file': (peer, _, path) => peer.send(`${path}/missing`, ['dan']),
   'watch in private': (peer, _, path) => peer.share(path, { watch: true, isPrivate: true }),
   'offer in two modes': (peer, { id }) => peer.offer(id, ['dan'], { update: true, keepEdits: true }),

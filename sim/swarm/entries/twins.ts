@@ -5,7 +5,6 @@ import type { Random } from '../../../src/runtime/testing/random.ts';
 import { pathOf } from '../scenario/entry-check.ts';
 import type { Room } from '../scenario/room.ts';
 import type { User } from '../scenario/user.ts';
-import { olderMachines } from '../stand-ins/offer-messages.ts';
 import { Violation } from '../world/world.ts';
 import { APP, type Build, Builds, describePath, holds, labelAt, save } from './builds.ts';
 import { checkPrivacy } from './privacy.ts';
@@ -21,7 +20,6 @@ const GET_LIMIT_MS = 10_000;
 /** What the reason of an impossible update must mention. */
 const CAUSES = {
   sameBytes: /has the same files in another/,
-  olderRelease: /release/,
   otherSender: /taken .* another sender/,
 };
 
@@ -66,7 +64,6 @@ export class Twins implements EntryStory {
     'trial and release': () => this.#tryAndRelease(),
     'trial and get': () => this.#tryAndGet(),
     'remove the copies': () => this.#removeCopies(),
-    'older release': () => this.#releaseToOlderPeer(),
     'rival updates': () => this.#rivalUpdates(),
     'rival delivers': () => this.#rival.deliver(this.#shipment(this.#rivalBuilds.next(), this.#plainMode)),
     'rival imitates': () => this.#rivalImitates(),
@@ -134,17 +131,6 @@ export class Twins implements EntryStory {
       'false-success',
       `get --update has ${build.label}, but ${describePath(receiver, this.#destination)}`,
     );
-  }
-
-  async #releaseToOlderPeer(): Promise<void> {
-    const { machine } = this.#receiver;
-    const build = this.#builds.next();
-    await this.#release(build);
-    olderMachines.add(machine);
-    const failures = await this.#owner.deliver(this.#shipment(build));
-    olderMachines.delete(machine);
-    if (failures.size === 0) throw new Violation('false-success', `${machine.name} counts without naming its path`);
-    this.#checkCause(failures, CAUSES.olderRelease);
   }
 
   async #removeCopies(): Promise<void> {

@@ -12,7 +12,7 @@ const share = ({ teacher }, to, options = {}) =>
 const deleteIt = (pupil) => pupil.call((peer) => peer.remove(peer.contents[0].sha1, { deleteFiles: true }));
 
 for (const [deliver, exact, flag] of [
-  [send, { mirror: true }, 'isMirror'],
+  [send, { update: true }, 'isMirror'],
   [share, { update: true }, 'isUpdate'],
 ]) {
   simulate(

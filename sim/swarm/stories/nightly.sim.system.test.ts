@@ -18,7 +18,7 @@ async function farm(lab: Lab, day: Day, mode: 'update' | 'mirror') {
     const path = `/${folder}/app`;
     lab.write(sender, `${path}/main`, text);
     await sender.call(async (peer) => {
-      if (mode === 'mirror') await peer.send(path, [to], { mirror: isExact });
+      if (mode === 'mirror') await peer.send(path, [to], { update: isExact });
       else await peer.offer((await peer.share(path)).sha1, [to], { update: isExact });
     });
     await lab.sleep(NOTICED_MS);

@@ -131,7 +131,7 @@ for (const side of ['sender', 'recipient']) {
 }
 
 for (const verb of ['send', 'share']) {
-  for (const options of [{}, { keepEdits: true }, { [verb === 'send' ? 'mirror' : 'update']: true }]) {
+  for (const options of [{}, { keepEdits: true }, { update: true }]) {
     simulate(`${verb} ${JSON.stringify(options)}: an offer is a correction just if it replaces files`, async (lab) => {
       const exam = await Exam.open(lab, { key: null });
       const pupil = await exam.pupil('anna');

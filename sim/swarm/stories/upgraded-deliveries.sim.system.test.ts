@@ -1,4 +1,4 @@
-// What release 0.7.0 has stored about deliveries, and what it makes of today's records.
+// What release 0.7.0 has stored about deliveries.
 
 import assert from 'node:assert/strict';
 import { releases } from './circumstances.ts';
@@ -42,7 +42,7 @@ simulate('an answer that 0.7.0 has received stays, and its hand-out can still be
   assert.deepEqual([received('exam'), received('exam (2)')], ['first', 'second']);
 });
 
-simulate('an open offer of 0.7.0 continues from an equal path, also after a return to 0.7.0', async (lab) => {
+simulate('an open offer of 0.7.0 continues from an equal path, also after a restart', async (lab) => {
   const { teacher } = await oldRoom(lab);
   const offer = async (name) => {
     lab.write(teacher, `/${name}/image`, 'same');
@@ -53,7 +53,6 @@ simulate('an open offer of 0.7.0 continues from an equal path, also after a retu
   await offer('cleo');
   assert.equal(teacher.contents.length, 1);
   await teacher.stop();
-  teacher.open = releases.get('0.7.0');
   await teacher.start();
   for (const name of ['ben', 'cleo']) {
     const late = await lab.add(name);

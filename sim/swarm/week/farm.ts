@@ -51,7 +51,7 @@ export class Farm {
     this.#source.change(true);
     const files = structuredClone(readTree(this.sender.machine.disk, SOURCE_PATH));
     const sha1 = await this.sender.call(async (peer) => {
-      const options = { mirror: mode === 'mirror', keepEdits: mode === 'keep-edits' };
+      const options = { update: mode === 'mirror', keepEdits: mode === 'keep-edits' };
       const { sha1 } = await (mode === 'update' ? peer.share(SOURCE_PATH) : peer.send(SOURCE_PATH, [LABEL], options));
       if (mode === 'update') await peer.offer(sha1, [LABEL], { update: true });
       return sha1;

@@ -77,10 +77,7 @@ export const HandInsSchema = z
     labels: z.array(HandInCountSchema.extend({ label: z.string() })).meta({
       description: 'For each label whose machines send files to this one: the hand-out that its latest file answers',
     }),
-    handOuts: z
-      .array(HandInCountSchema)
-      .optional()
-      .meta({ description: 'Each hand-out that has an answer, the latest first. Missing up to release 0.6.0' }),
+    handOuts: z.array(HandInCountSchema).meta({ description: 'Each hand-out that has an answer, the latest first' }),
   })
   .meta({ id: 'HandIns' });
 export type HandInsView = z.infer<typeof HandInsSchema>;

@@ -61,7 +61,8 @@ export const FollowersSchema = z
   .object({
     followers: z.array(FollowerSchema),
     absent: MachinesSchema.shape.machines.optional().meta({
-      description: 'The machines that were asked to follow, and are not among the followers; missing if there are none',
+      description:
+        'The machines that were asked to follow or need an upgrade for it, and are not among the followers; missing if there are none',
     }),
   })
   .meta({ id: 'Followers' });

@@ -8,7 +8,11 @@ const NearbyMachineSchema = z
     labels: z.array(z.string()),
     version: z.string().meta({ description: 'Of its program' }),
     key: z.enum(['none', 'same', 'other']).meta({ description: "Its key for sending, compared with this peer's" }),
-    accepts: z.boolean().meta({ description: "Whether it reads this peer's offers: both have the same key, or none" }),
+    accepts: z.boolean().meta({
+      description: "Whether it reads this peer's offers: both have the same key, or none, and neither needs an upgrade",
+    }),
+    needsUpgrade: z.boolean().optional().meta({ description: 'It gets no offer until it or this machine is upgraded' }),
+    upgradeReason: z.string().optional().meta({ description: 'With `needsUpgrade`: which of the two, in words' }),
   })
   .meta({ id: 'NearbyMachine' });
 export type NearbyMachineView = z.infer<typeof NearbyMachineSchema>;

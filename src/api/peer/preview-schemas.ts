@@ -143,7 +143,7 @@ export const PreviewSchema = z
       z.object({
         name: z.string(),
         state: z
-          .enum(['present', 'absent', 'other-key', 'unknown'])
+          .enum(['present', 'absent', 'other-key', 'needs-upgrade', 'unknown'])
           .meta({ description: '`unknown`: the name is a target that no known machine answers to' }),
       }),
     ),

@@ -38,6 +38,10 @@ const RoomMachineSchema = z
     }),
     version: z.string().optional().meta({ description: 'Of its program' }),
     refusal: z.string().optional().meta({ description: "Why it ignores this peer's offers: the keys differ" }),
+    upgradeReason: z
+      .string()
+      .optional()
+      .meta({ description: 'Set if it gets no offer until it or this machine is upgraded' }),
     target: z
       .string()
       .optional()

@@ -30,7 +30,6 @@ export const SendSchema = z.strictObject({
 const update = z.boolean().optional().meta({
   description: 'Makes the earlier delivery equal to it. Replaced files are not kept, and edits get another name',
 });
-const mirror = z.boolean().optional().meta({ description: 'The earlier name of `update`' });
 const keepEdits = z.boolean().optional().meta({
   description: 'An edit stays in its file unless the sender changed that file, and is no failure',
 });
@@ -39,7 +38,6 @@ const keepOthers = z.boolean().optional().meta({
 });
 
 export const OfferToSchema = SendSchema.extend({
-  mirror,
   keepEdits,
   keepOthers,
   update,
@@ -55,7 +53,6 @@ const privatelyTo = SendSchema.shape.to
 const torrentChoices = {
   to: privatelyTo,
   update,
-  mirror,
   keepEdits,
   keepOthers,
   trackers: z
@@ -197,13 +194,13 @@ export const FolderSchema = z
 
 export const OfferSchema = z
   .object({
-    id: z.string().optional().meta({ description: 'Distinguishes offers of one content. Release 0.3.0 has none' }),
+    id: z.string().meta({ description: 'Distinguishes offers of one content' }),
     sha1: Sha1Schema,
     name: z.string(),
     size: bytes,
     files: z.int().optional().meta({ description: 'Number of files in a folder, as the sender claims' }),
-    isCorrection: z.boolean().optional().meta({
-      description: 'Whether it may replace files that this sender has delivered before. Missing up to release 0.5.0',
+    isCorrection: z.boolean().meta({
+      description: 'Whether it may replace files that this sender has delivered before',
     }),
     from: z.string().meta({ description: 'Name of the offering machine, as it claims' }),
     host: z.string().meta({ description: 'Address of the offering machine' }),
@@ -273,7 +270,7 @@ export const MachinesSchema = z
         }),
         needsUpgrade: z.boolean().optional().meta({
           description:
-            'Only if it is `paused`: it gets no offer, because its release cannot receive such a long list of files',
+            'Only if it is `paused`: it gets no offer, until it or this machine is upgraded. `reason` says which',
         }),
         code: z
           .string()

@@ -35,7 +35,6 @@ const WITHOUT_VARIABLE: ReadonlySet<string> = new Set([
   'send --update',
   'share --update',
   'share --keep-edits',
-  'share --mirror',
 ]);
 
 /** A value from the configuration file or the environment. */

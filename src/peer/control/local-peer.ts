@@ -108,10 +108,10 @@ export class LocalPeer implements PeerControl {
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
     const { exclude, followLinks, onFound, onProgress, signal } = options;
-    const { confirm, update, mirror, keepEdits, keepOthers } = options;
+    const { confirm, update, keepEdits, keepOthers } = options;
     const { leaveOutChanging, steady, lastTry } = options;
     const hashing = { exclude, followLinks, onFound, onProgress, signal, leaveOutChanging, steady };
-    const sent = { to, confirm, update, mirror, keepEdits, keepOthers, lastTry };
+    const sent = { to, confirm, update, keepEdits, keepOthers, lastTry };
     const { magnet: _, ...content } = await this.#share(path, { ...hashing, ...sent });
     return { ...content, ...this.#delivery(content.sha1) };
   }
@@ -219,7 +219,7 @@ export class LocalPeer implements PeerControl {
     if (this.#peer.paths.entries.get(sha1)?.twinSha1s.includes(content.sha1)) {
       throw new PeerError('BAD_REQUEST', 'another path serves these files; share this one with `willOffer` first');
     }
-    const mode = modeFrom(options, content.sent !== undefined);
+    const mode = modeFrom(options);
     await this.deliveries.deliver(content, to, mode, { keepOthers: options.keepOthers, lastTry: options.lastTry });
     return this.#delivery(this.#sha1Of(sha1));
   }

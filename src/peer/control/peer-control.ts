@@ -520,8 +520,6 @@ export interface SendOptions
    * or deletes. They keep edits under another name. A machine is `done` only if that path has this version.
    */
   readonly update?: boolean | undefined;
-  /** The earlier name of `update`. */
-  readonly mirror?: boolean | undefined;
   /** Corrects the earlier delivery. An edit stays in its file unless you changed that file, and is no failure. */
   readonly keepEdits?: boolean | undefined;
   /**
@@ -532,7 +530,7 @@ export interface SendOptions
 }
 
 /** `update`, `keepEdits` and `follow` exclude each other. For a public content, only its publisher can give them. */
-export interface OfferOptions extends Pick<SendOptions, 'update' | 'mirror' | 'keepEdits' | 'keepOthers'> {
+export interface OfferOptions extends Pick<SendOptions, 'update' | 'keepEdits' | 'keepOthers'> {
   /**
    * Asks the machines to follow a content that is watched here. The offer then lasts through all its versions, and a
    * machine is `done` while it follows and has a whole version.
@@ -674,7 +672,7 @@ export interface MachineStatus {
   readonly mistake?: 'key' | 'name' | undefined;
   /** Only with the mistake `name`: the target means several logins, so none gets a private content. */
   readonly isAmbiguous?: boolean | undefined;
-  /** Only if it is `paused`: it gets no offer, because its release cannot receive such a long list of files. */
+  /** Only if it is `paused`: it gets no offer, until it or this machine is upgraded. `reason` says which. */
   readonly needsUpgrade?: boolean | undefined;
   /** For both users to compare, if the content is sent privately and there is no key. */
   readonly code?: string | undefined;
@@ -709,6 +707,9 @@ export interface NearbyMachine {
   readonly version: string;
   /** Its key for sending, compared with this peer's. */
   readonly key: 'none' | 'same' | 'other';
-  /** Whether it reads this peer's offers: both have the same key, or none. */
+  /** Whether it reads this peer's offers: both have the same key, or none, and neither needs an upgrade. */
   readonly accepts: boolean;
+  /** Set if it gets no offer until it or this machine is upgraded. `upgradeReason` says which. */
+  readonly needsUpgrade?: boolean | undefined;
+  readonly upgradeReason?: string | undefined;
 }

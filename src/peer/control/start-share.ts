@@ -28,8 +28,8 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   if (options.watch && !isPublic) throw new PeerError('BAD_REQUEST', 'a private content cannot be watched');
   if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
   if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
-  const { update, mirror, keepEdits } = options;
-  const mode = modeFrom({ update, mirror, keepEdits }, true);
+  const { update, keepEdits } = options;
+  const mode = modeFrom({ update, keepEdits });
   if (mode !== 'plain' && !to) {
     throw new PeerError('BAD_REQUEST', 'update and keepEdits need machines; give `to`, or share it and then offer it');
   }

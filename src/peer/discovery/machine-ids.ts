@@ -21,7 +21,7 @@ export interface Likeness {
   readonly machine: string;
   readonly name: string;
   readonly host: string;
-  /** Stands for the network card that had that address, and so differs among clones. Releases up to 0.6.0 name none. */
+  /** Stands for the network card that had that address, and so differs among clones. A tunnel has none. */
   readonly card?: string | undefined;
   /** Its other addresses, if it is present and has named them. */
   readonly addresses?: readonly string[] | undefined;
@@ -122,12 +122,6 @@ export class MachineIds {
     keep(known.hosts, host);
     if (addresses) known.addresses = addresses.map(withoutZone);
     return known.id;
-  }
-
-  /** Like `of`, for release 0.2.0, which names no process. Its challenge serves, but differs for each content. */
-  ofUnnamed(machine: Uint8Array, challenge: Uint8Array, host: string): string | undefined {
-    for (const { earlier } of this.#known.get(Buffer.from(machine).toString('hex')) ?? []) earlier.length = 0;
-    return this.of(machine, challenge, host);
   }
 
   /** If a machine stays silent, this id is probably the same machine at a new address. Clones speak in turns. */

@@ -35,11 +35,11 @@ export interface Receipt {
   readonly host: string;
   /** The identity under which this peer has received it, in hex. Each login of a machine has its own. */
   readonly machine: string;
-  /** The ID of the sender's hand-out. Releases up to 0.6.0 name none. */
+  /** The ID of the sender's hand-out. Missing if the sender has only passed the content on. */
   readonly handOut?: string | undefined;
-  /** True if it was sent for people to write in. Releases up to 0.7.0 do not store that. */
+  /** True if it was sent for people to write in. */
   readonly keepsEdits?: boolean | undefined;
-  /** The pinned target of the login that has sent it. Releases up to 0.7.0 name none. */
+  /** The pinned target of the login that has sent it. Missing if the offer has named none. */
   readonly replyTo?: string | undefined;
   /** Only if it is a hand-in for this user. */
   readonly answerTo?: readonly Answer[] | undefined;
@@ -98,8 +98,6 @@ export interface EntryRecord {
   readonly receivedUpdates?: readonly ReceivedUpdate[] | undefined;
   /** By sha1, the latest last. One may outlast its content. */
   readonly receipts?: Readonly<Record<string, Receipt>> | undefined;
-  /** Only from release 0.6.0: when its deliveries began, Unix times in milliseconds. */
-  readonly handOuts?: readonly { readonly first: number }[] | undefined;
   /**
    * The key that each `get --follow` has led to, by a hash of the command. So the same command continues without a
    * search: nobody may have its sha1 any more, and a stranger may have its name.

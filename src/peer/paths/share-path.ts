@@ -215,7 +215,6 @@ async function publishVersion(
   // A download keeps the manifest of its publisher, and another path keeps its own.
   if (!isNew && content.sharedPath === hashed.path) await manager.storage.saveManifest(sha1, manifest);
   if (how === 'known' && content.download?.isShared === false) await manager.storage.keepAsOriginals(sha1);
-  if (options.source) await peer.keys?.lineages.noteWatched(hashed.path);
   if (version && how !== 'twin') publisher?.publish(hashed, version, content);
   peer.adopt(content);
   const replaced = await removeEarlier(added, peer);

@@ -59,7 +59,7 @@ async function pair(t, verb, file = 'work/task', key = generateMemberKey()) {
 
 for (const [verb, exact] of [
   ['share', { update: true }],
-  ['send', { mirror: true }],
+  ['send', { update: true }],
 ]) {
   describe(`${verb} --${Object.keys(exact)}`, { concurrency: 3 }, () => {
     for (const file of ['work', 'work/task']) {

@@ -101,7 +101,7 @@ async function start(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys): Pr
   const remark = await discard(peer, destination.obsolete);
   if (action === 'update') return { ...(await update(peer, destination.entry, arrival)), remark };
   const saveAs = wanted.saveAs ?? destination.saveAs;
-  const version = options.version ?? offered.pathVersion;
+  const version = options.version ?? offered.namedVersion;
   const content = await peer.contents.download({ ...wanted, saveAs }, { ...options, version });
   return { action, remark, content };
 }

@@ -18,10 +18,7 @@ import { Recipients } from './recipients.ts';
 import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';
 import { isAddress, sentAs } from './targets.ts';
 
-/**
- * How often an offer is repeated. Each repetition asks the machines for a report, and reaches those that were just
- * started.
- */
+/** How often an offer is repeated. Each repetition asks the machines for a report. */
 const REPEAT_MS = 1_000;
 /**
  * How long a new search for machines takes in one network, and how long it continues after the last request for the
@@ -40,8 +37,6 @@ const STALLED_MS = { least: 2_000, perMachine: 250, most: 15_000 };
 const ADMIT_MS = 10_000;
 /** A stored delivery may wait for days. After these repeats, it leaves the settled machines in peace. */
 const OPENING_REPEATS = 10;
-/** From then on, only one repeat in this many goes to the group. That keeps release 0.2.0 from counting as silent. */
-const GROUP_EVERY = 3;
 /** The wait for the other logins of a machine has steps of this length, and at least one. */
 const LOGINS_STEP_MS = 50;
 
@@ -54,23 +49,16 @@ export interface OfferedContent {
   /** For these two, see `Offer`. */
   readonly files?: number | undefined;
   readonly isResumed?: boolean | undefined;
-  /** Adds the fields that change with the version or the targets. The machine is undefined for the group. */
+  /** Adds the fields that change with the version or the targets. The machine is undefined in a channel. */
   readonly complete?: ((offer: Offer, machine: KnownMachine | undefined) => Offer) | undefined;
   /** Answers the `question` of a report. */
   readonly answer?: (report: Report, machine: KnownMachine | undefined) => Promise<Uint8Array | undefined>;
   /** Returns a report as it counts for the sender. */
   readonly judge?: (report: Report, machine: KnownMachine | undefined) => Report;
-  /** True if it continues an earlier run, whose served machines must not hear it in the group. */
+  /** True if it continues an earlier run. */
   readonly isContinued?: boolean | undefined;
-  /** True if the offer differs from target to target, so that it cannot go to the group. */
-  readonly isIndividual?: boolean | undefined;
-  /**
-   * Returns whether its torrent exceeds SHORT_LIST_LIMITS. It is then offered only to the machines whose hello says that
-   * they take it, and never to the group.
-   */
+  /** Returns whether its torrent exceeds SHORT_LIST_LIMITS. A machine may then be silent for longer. */
   readonly hasLongList?: () => boolean;
-  /** True if older releases would mishandle it, because files were left out. The same rules apply then. */
-  readonly isPartial?: boolean;
   /** Is told how many machines are about to download it, whenever more have answered. */
   readonly expect?: (receivers: number) => void;
 }
@@ -185,7 +173,7 @@ export class ContentOffers {
     if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
     this.search();
     this.#search.callAt(targets.filter(isAddress));
-    recipients.beginRun(this.#search, content.hasLongList, content.isPartial);
+    recipients.beginRun(this.#search, content.hasLongList);
     this.#search.callDoubted();
     this.#announce(offered, true);
   }
@@ -259,7 +247,7 @@ export class ContentOffers {
   get #answering(): KnownMachine[] {
     const { table } = this;
     const refusing = table.refusing.filter(({ id, host }) => table.get(id)?.host !== host);
-    return [...table.present, ...refusing].filter(({ contact }) => contact);
+    return [...table.present, ...refusing];
   }
 
   async #awaitAnswers(sinceMs: number): Promise<void> {
@@ -294,6 +282,7 @@ export class ContentOffers {
       this.#search.rest();
     }
     for (const offered of this.#offered.values()) this.#announce(offered, false);
+    if (this.#offered.values().some((offered) => !isLate(offered))) this.#search.callNewcomers();
   }
 
   /** @returns when the search began */
@@ -308,46 +297,24 @@ export class ContentOffers {
     return new Set(this.#offered.values().flatMap(({ to }) => to.filter(isAddress)));
   }
 
-  /** Everybody hears the group, so a long list leaves out the machines that get offers of their own. */
-  #repeatedToGroup({ to }: Offered): readonly string[] {
-    const names = namesIn(to);
-    if (inDatagrams(names).length <= 1) return names;
-    const found = this.table.present.flatMap(({ name, contact }) => (contact ? name.toLowerCase() : []));
-    const direct = new Set(found.flatMap((name) => [name, name.split('.')[0]]));
-    return names.filter((name) => !direct.has(name.toLowerCase()));
-  }
-
-  /** A settled machine that heard the offer after its restart would fetch again what its user has deleted. */
-  #lateToGroup({ to, recipients, repeats, carrier, content }: Offered): readonly string[] {
-    if (carrier || content.isIndividual || repeats % GROUP_EVERY !== 0) return [];
-    return [...new Set(namesIn(to)).difference(recipients.sparedTargets)];
-  }
-
   #announce(offered: Offered, isFirst: boolean): void {
-    const { content, carrier, recipients } = offered;
+    const { carrier, recipients } = offered;
     // After a sleep of this machine, the timer for the term is late.
     if (recipients.hasExpired) {
       recipients.changes.emit(true);
       return;
     }
     offered.repeats++;
-    const isLate =
-      content.isContinued || content.isIndividual || (recipients.isStored && offered.repeats > OPENING_REPEATS);
-    // These come first, because a machine that has heard the group would report again on the direct path.
     for (const machine of this.table.present) this.#sendTo(machine, offered, isFirst);
-    const early = () => (isFirst ? namesIn(offered.to) : this.#repeatedToGroup(offered));
-    const names = isLate ? this.#lateToGroup(offered) : early().filter((name) => recipients.mayGoToGroup(name));
-    const mayGoToGroup = !content.isPartial && !content.hasLongList?.();
-    for (const targets of mayGoToGroup ? inDatagrams(names) : []) this.#search.send(this.#datagramOf(offered, targets));
     // Complete recipients help those that are behind.
-    if (carrier && isLate && !recipients.rows.some(({ state }) => state === 'downloading')) {
+    if (carrier && isLate(offered) && !recipients.rows.some(({ state }) => state === 'downloading')) {
       carrier.dismiss((report) => !recipients.needsOffers(this.table.idOf(report) ?? ''));
     }
     carrier?.ask((calledAs, peer) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, peer)));
   }
 
   #sendTo(machine: KnownMachine, offered: Offered, isFirst: boolean): void {
-    if (!machine.contact || !offered.recipients.needsOffers(machine.id)) return;
+    if (!offered.recipients.needsOffers(machine.id)) return;
     const mayBeAmbiguous = offered.recipients.mayBeAmbiguous(machine);
     // Its next hello decides whether a target means it.
     if ((mayBeAmbiguous || offered.recipients.isPinning) && this.table.doubted.includes(machine)) return;
@@ -358,7 +325,7 @@ export class ContentOffers {
       return;
     }
     const own = [...new Set(offered.recipients.targetsOf(machine).map(sentAs))];
-    const { hello, mailbox } = machine.contact;
+    const { hello, mailbox } = machine.contact!;
     const { port } = hello;
     // A machine follows an invitation without waiting for a reply to its report.
     if (isFirst && port && own.length > 0) this.#admit({ host: mailbox.host, port });
@@ -391,7 +358,7 @@ export class ContentOffers {
     const offered = this.#announced.get(formatInfoHash(report.infoHash));
     if (offered === undefined || Buffer.compare(report.run, offered.run) !== 0) return;
     // Before the reply, so that the machine finds the way open.
-    if (report.port && report.state !== 'done' && report.state !== 'declined') this.#admit({ host, port: report.port });
+    if (report.state !== 'done' && report.state !== 'declined') this.#admit({ host, port: report.port });
     if (!offered.carrier) this.#heard(offered, report, host, undefined, reply);
   }
 
@@ -428,7 +395,7 @@ export class ContentOffers {
     const { stalledAtMs, content, carrier } = offered;
     if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
     else if (!stalledAtMs.has(id)) stalledAtMs.set(id, now);
-    else if (now - stalledAtMs.get(id)! >= stalledMsAmong(unfinished) && report.port) {
+    else if (now - stalledAtMs.get(id)! >= stalledMsAmong(unfinished)) {
       stalledAtMs.delete(id);
       this.#options.onStalled?.(formatInfoHash(content.infoHash), { host, port: report.port });
     }
@@ -441,13 +408,14 @@ export class ContentOffers {
     reply({ ...this.#offerOf(offered, [report.calledAs], machine), answer });
   }
 
-  #datagramOf(offered: Offered, to: readonly string[], machine?: KnownMachine): Offer {
+  #datagramOf(offered: Offered, to: readonly string[], machine: KnownMachine): Offer {
     const offer = this.#offerOf(offered, to, machine);
     const { carrier } = offered;
     if (!carrier) return offer;
     // Others can read an invitation, so it has only what a machine needs to connect.
     const { kind, port, from, run, isResumed } = offer;
-    return { kind, port, from, run, isResumed, to, infoHash: carrier.id, name: '', size: 0, isInvitation: true };
+    const blank = { infoHash: carrier.id, name: '', size: 0, mode: 'plain' } as const;
+    return { kind, port, from, run, isResumed, to, ...blank, isInvitation: true };
   }
 
   #offerOf({ content, run }: Offered, to: readonly string[], machine?: KnownMachine): Offer {
@@ -460,6 +428,7 @@ export class ContentOffers {
       name,
       size,
       files,
+      mode: 'plain',
       to,
       port,
       from,
@@ -475,8 +444,9 @@ function stalledMsAmong(machines: number): number {
   return Math.min(most, Math.max(least, perMachine * machines));
 }
 
-function namesIn(to: readonly string[]): string[] {
-  return to.filter((target) => !isAddress(target));
+/** Returns whether nobody waits at a command for this offer any more. */
+function isLate({ content, recipients, repeats }: Offered): boolean {
+  return content.isContinued || (recipients.isStored && repeats > OPENING_REPEATS);
 }
 
 /** Divides the targets among as many datagrams as they need. */

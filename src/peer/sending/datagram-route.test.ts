@@ -5,7 +5,7 @@ import { DatagramRoute } from './datagram-route.ts';
 
 const SENDER = { host: '192.0.2.1', port: 6881 };
 const MAILBOX = { ...SENDER, port: 7070 };
-const OFFER = { infoHash: new Uint8Array(20), name: 'exam', size: 1, from: 'ann', port: SENDER.port };
+const OFFER = { infoHash: new Uint8Array(20), name: 'exam', size: 1, mode: 'plain', from: 'ann', port: SENDER.port };
 
 function openRoute(t) {
   const { scope, clock } = testScope(t);
@@ -15,7 +15,7 @@ function openRoute(t) {
   const route = new DatagramRoute(SENDER, { scope, key: null, downloads: '/in', peer, listener: { send } });
   const repeat = async (state, supplied) => {
     await clock.advance(1_000);
-    route.heard(OFFER, MAILBOX, true);
+    route.heard(OFFER, MAILBOX);
     route.report({ state, bytesPerSecond: 0 }, supplied);
   };
   return { route, send, admit, repeat };
@@ -42,8 +42,8 @@ test('a download starts with its sender, tries it again while it receives nothin
 test('only the echo of its own challenge proves an offer', async (t) => {
   const { route, send, repeat } = openRoute(t);
   await repeat('asked');
-  route.heard({ ...OFFER, echo: new Uint8Array(8) }, MAILBOX, true);
+  route.heard({ ...OFFER, echo: new Uint8Array(8) }, MAILBOX);
   assert.equal(route.isProven, false);
-  route.heard({ ...OFFER, echo: send.mock.calls[0].arguments[0].challenge }, MAILBOX, true);
+  route.heard({ ...OFFER, echo: send.mock.calls[0].arguments[0].challenge }, MAILBOX);
   assert.equal(route.isProven, true);
 });

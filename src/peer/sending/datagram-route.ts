@@ -9,19 +9,13 @@ import type { Scope } from '../../runtime/scope.ts';
 import { parseVersion, type Version } from '../base/versions/version.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
-import { modeOf } from './delivery-mode.ts';
 import { OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
 import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { Arrival, OfferRoute, SuppliedContent } from './offer-route.ts';
 import { folderOfSender } from './sender-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
-import { provenUpdate, requestOf } from './update-proof.ts';
-
-/** The same offer arrives once through each interface, and once directly. */
-const LEAST_REPORT_GAP_MS = 300;
-/** For this long after a direct offer, reports take the same path, which is known to pass the sender's firewall. */
-const DIRECT_MS = 2_500;
+import { namedVersion, needsProof, provenVersion } from './update-proof.ts';
 
 export interface DatagramRouteOptions {
   readonly scope: Scope;
@@ -51,14 +45,10 @@ export class DatagramRoute implements OfferRoute {
   /** Where it accepts peers. */
   #sender: PeerEndpoint;
   #replyTo: PeerEndpoint | undefined;
-  #heardDirectlyAtMs = Number.NEGATIVE_INFINITY;
-  #askedAtMs = Number.NEGATIVE_INFINITY;
   /** True if an offer waits for its report. Other reports go out only with another state, reason or question. */
   #isAsked = false;
   #lastReport: Report | undefined;
   #hasSupplied = false;
-  /** See `Report`. */
-  #isCorrecting: true | undefined;
 
   constructor(sender: PeerEndpoint, options: DatagramRouteOptions) {
     this.#sender = sender;
@@ -70,9 +60,8 @@ export class DatagramRoute implements OfferRoute {
     return this.#sender.host;
   }
 
-  /** Takes note of a datagram. @param isDirect true if it was sent to this machine alone */
-  heard({ echo, correction, answer }: Offer, from: PeerEndpoint, isDirect: boolean): void {
-    if (correction) this.#isCorrecting = true;
+  /** Takes note of a datagram. */
+  heard({ echo, answer }: Offer, from: PeerEndpoint): void {
     // An answer or an echo is the reply to a report, and asks for none.
     if (answer) return;
     if (echo !== undefined) {
@@ -81,13 +70,7 @@ export class DatagramRoute implements OfferRoute {
       this.#sender = { ...this.#sender, host: from.host };
       return;
     }
-    const nowMs = this.#options.scope.clock.now();
-    if (isDirect) this.#heardDirectlyAtMs = nowMs;
-    if (isDirect || nowMs - this.#heardDirectlyAtMs > DIRECT_MS) this.#replyTo = from;
-    // The sender's firewall may have dropped the challenge that answered the group.
-    const mayLackChallenge = isDirect && this.#lastReport?.state === 'asked';
-    if (nowMs - this.#askedAtMs < LEAST_REPORT_GAP_MS && !mayLackChallenge) return;
-    this.#askedAtMs = nowMs;
+    this.#replyTo = from;
     this.#isAsked = true;
   }
 
@@ -100,10 +83,9 @@ export class DatagramRoute implements OfferRoute {
   }
 
   arrivalOf(offer: Offer, chosen?: string): Arrival {
-    const { name, size, from } = offer;
+    const { name, size, from, mode } = offer;
     const { downloads, key } = this.#options;
     const folder = chosen ?? downloads;
-    const mode = modeOf(offer, false);
     const version = versionIn(offer);
     const infoHash = version ? parseInfoHash(version.sha1) : offer.infoHash;
     // No later version can choose another name than the one that was accepted.
@@ -125,7 +107,7 @@ export class DatagramRoute implements OfferRoute {
       from,
       wanted: { infoHash, name, size, offered: offeredAs(offer), ...fixedName, ...sources },
       options: { folder, version, publisher: version?.key },
-      pathVersion: pathVersionIn(offer),
+      namedVersion: namedVersion(offer),
       sequence: version && mode !== 'follow' && mode !== 'plain' ? offer.sequence : undefined,
       continues: version && offer.continues?.map((each) => formatInfoHash(each)),
       maySee: (content) => this.maySee(content),
@@ -151,8 +133,7 @@ export class DatagramRoute implements OfferRoute {
     this.#lastReport = report;
     this.#isAsked = false;
     if (!isDue || !this.#replyTo) return;
-    const datagram = { ...report, challenge: this.#challenge, isCorrecting: this.#isCorrecting };
-    this.#options.listener.send(datagram, this.#replyTo);
+    this.#options.listener.send({ ...report, challenge: this.#challenge }, this.#replyTo);
   }
 
   #supply({ content, isSenderAccepted }: SuppliedContent, { state, bytesPerSecond }: Report): void {
@@ -170,18 +151,13 @@ export class DatagramRoute implements OfferRoute {
 
 /** Returns undefined for a plain offer, which proves no publisher. @throws {OfferError} NOT_AS_OFFERED */
 function versionIn(offer: Offer): Version | undefined {
-  if (offer.follow) {
-    const version = parseVersion(offer.follow);
+  if (offer.mode === 'follow') {
+    const version = offer.version && parseVersion(offer.version);
     if (!version || version.isPrivate) throw new OfferError('NOT_AS_OFFERED', 'the offer has no valid version');
     return version;
   }
-  if (!requestOf(offer)) return undefined;
-  const version = provenUpdate(offer);
+  if (!needsProof(offer)) return undefined;
+  const version = provenVersion(offer);
   if (!version) throw new OfferError('NOT_AS_OFFERED', 'the publisher has not signed this update');
   return version;
-}
-
-function pathVersionIn({ pathVersion, infoHash }: Offer): Version | undefined {
-  const version = pathVersion && parseVersion(pathVersion);
-  return version?.sha1 === formatInfoHash(infoHash) && !version.isPrivate ? version : undefined;
 }

@@ -154,7 +154,7 @@ function toContinue(
     // A changed single file arrives beside the earlier one.
     const usable = placed.filter((each) => each === same || each.download?.info.isFolder);
     const nearest = preferring(usable, isInFolder);
-    // Release 0.7.0, the first with receipts, may have diverted a folder to a numbered name after a hand-out.
+    // A stored folder with receipts may have been diverted to a numbered name after a hand-out.
     const isOriginal = (each: PeerContent) => hasOwnName(each) && paths.entries.of(each)?.saved?.receipts !== undefined;
     return same && nearest.includes(same) ? same : latestOf(preferring(nearest, isOriginal));
   }

@@ -13,21 +13,25 @@ import type { SendingPeer } from './sending-peer.ts';
 const HEAD_START_MS = 5_000;
 
 /** Returns the key that an offer asks to follow; undefined for other offers. */
-export function keyOf({ follow }: Offer): string | undefined {
-  return follow && (uncheckedVersion(follow)?.key ?? '');
+export function keyOf(offer: Offer): string | undefined {
+  return offer.mode === 'follow' ? (followedVersion(offer)?.key ?? '') : undefined;
 }
 
 /** Returns the sha1 that accepting an offer downloads first. */
-export function firstSha1({ follow, infoHash }: Offer): string {
-  return (follow && uncheckedVersion(follow)?.sha1) ?? formatInfoHash(infoHash);
+export function firstSha1(offer: Offer): string {
+  return followedVersion(offer)?.sha1 ?? formatInfoHash(offer.infoHash);
 }
 
 /** Returns whether a repetition of an offer names a later version, and promises the same otherwise. */
 export function isLater(next: Offer, known: Offer): boolean {
-  const numberOf = ({ follow }: Offer) => (follow && uncheckedVersion(follow)?.number) ?? 0;
-  return (
-    numberOf(next) > numberOf(known) && next.name === known.name && parseVersion(next.follow!)?.key === keyOf(known)
-  );
+  const numberOf = (offer: Offer) => followedVersion(offer)?.number ?? 0;
+  if (numberOf(next) <= numberOf(known) || next.name !== known.name) return false;
+  return known.mode === 'follow' && parseVersion(next.version!)?.key === keyOf(known);
+}
+
+/** Its signature is not checked. */
+function followedVersion({ mode, version }: Offer): ReturnType<typeof uncheckedVersion> {
+  return mode === 'follow' && version ? uncheckedVersion(version) : undefined;
 }
 
 /** Returns the content by which the peer follows a key. */

@@ -2,25 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judged } from './judged-report.ts';
 
-test('a machine that cannot say where it saved something is named, and is no success for an exact mode', () => {
-  const states = { plain: 'done', 'keep-edits': 'done', mirror: 'paused', update: 'paused' };
-  for (const [mode, expected] of Object.entries(states)) {
-    const demand = { mode, isFolder: true, hasEarlier: false };
-    const { state, reason } = judged({ state: 'done' }, demand);
-    assert.equal(state, expected, mode);
-    assert.match(reason, /its release cannot/);
-    assert.deepEqual(judged({ state: 'done', savedAs: 'exam' }, demand), { state: 'done', savedAs: 'exam' });
-  }
+test('a copy under another name is no success for an update', () => {
+  const beside = { state: 'done', savedAs: 'exam (2)', isBeside: true };
+  for (const mode of ['plain', 'keep-edits']) assert.equal(judged(beside, mode), beside);
+  const { state, reason } = judged(beside, 'update');
+  assert.equal(state, 'paused');
+  assert.match(reason, /it arrived as .*exam \(2\)/);
 });
 
-test('a public correction counts only on a machine that has understood it', () => {
-  const demand = { mode: 'keep-edits', isPrivate: false, isFolder: true, hasEarlier: true };
-  const done = { state: 'done', savedAs: 'exam' };
-  assert.equal(judged({ ...done, isCorrecting: true }, demand).state, 'done');
-  assert.equal(judged(done, { ...demand, isPrivate: true }).state, 'done');
-  for (const report of [done, { state: 'paused', reason: 'its user has edited exam', editsKept: 1 }]) {
-    const { state, reason } = judged(report, demand);
-    assert.equal(state, 'paused');
-    assert.match(reason, /its release cannot do --keep-edits/);
-  }
+test('an edit that stops a plain delivery leads to the options that handle it', () => {
+  const edited = { state: 'paused', reason: 'its user has edited exam', editsKept: 1 };
+  assert.match(judged(edited, 'plain').reason, /--keep-edits accepts edits/);
+  assert.equal(judged(edited, 'keep-edits'), edited);
 });

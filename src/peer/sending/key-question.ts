@@ -24,7 +24,7 @@ const CONTEXT = Buffer.from('swarmkeeper replaces\0');
 export interface ProvenKey {
   /** 64 digits. */
   readonly key: string;
-  /** True if the machine got that key with release 0.6.0 or older, for the item that this delivery continues. */
+  /** True if the machine has that key for the item that this delivery continues. See `Lineage`. */
   readonly isContinued: boolean;
 }
 

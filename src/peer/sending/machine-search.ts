@@ -185,6 +185,11 @@ export class MachineSearch {
     for (const host of addresses) this.#meet({ host, port: MACHINE_PORT });
   }
 
+  /** Finds the machines that have just started, between the questions of `tick`. The others do not answer. */
+  callNewcomers(): void {
+    this.#toGroup(this.#call(true));
+  }
+
   /** See `MachineTable.doubt`. */
   callDoubted(): void {
     for (const { contact } of this.table.doubted) this.#mailbox?.send(this.#call(), contact!.mailbox);
@@ -205,10 +210,8 @@ export class MachineSearch {
     for (const seeking of this.#seekings) seeking.rest();
   }
 
-  /** @param to a mailbox; by default the multicast group, which machines of release 0.2.0 hear too */
-  send(offer: Offer, to?: PeerEndpoint): void {
-    if (to) this.#mailbox?.send(this.#seal.seal(offer), to);
-    else this.#toGroup(this.#seal.seal(offer));
+  send(offer: Offer, mailbox: PeerEndpoint): void {
+    this.#mailbox?.send(this.#seal.seal(offer), mailbox);
   }
 
   /** Rounds are counted, because the answers of a time in which this process stood still are not read yet. */
@@ -221,7 +224,6 @@ export class MachineSearch {
       this.#tellProgress();
       if (this.#isCovered) return;
       this.#met.clear();
-      // Releases up to 0.4.0 knock at each of these.
       if (this.#rounds < LEAST_ROUNDS) this.#toGroup(this.#call());
       for (const seeking of this.#seekings) seeking.askAgain?.();
     }
@@ -238,8 +240,8 @@ export class MachineSearch {
     for (const socket of this.#sockets.values()) socket.send(datagram, this.#group);
   }
 
-  #call(): Uint8Array {
-    return this.#plain.seal({ kind: 'call', run: this.#run, port: this.#options.port });
+  #call(isForNewcomers?: true): Uint8Array {
+    return this.#plain.seal({ kind: 'call', run: this.#run, port: this.#options.port, isForNewcomers });
   }
 
   /** @param hasKnocked true if an earlier call may have met a firewall that is open now */
@@ -259,8 +261,8 @@ export class MachineSearch {
     else if (message?.kind === 'hello') {
       this.#greeted(message, from, opened !== undefined && message.hasKey === (this.#options.key !== null));
     } else if (opened?.kind === 'report') {
-      // Release 0.2.0 never sends a hello, so nobody can tell how many such machines there are.
-      if (!opened.instance) this.#awaited.set(formatEndpoint(from), from);
+      // Another peer has taken the mailbox, or the machine was silent for too long. Its reports count after a hello.
+      if (!this.table.get(this.table.idOf(opened) ?? '')) this.#meet(from);
       this.#events.report(opened, from.host, (offer) => socket.send(this.#seal.seal(offer), from));
     }
   }

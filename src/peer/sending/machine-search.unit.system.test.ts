@@ -87,7 +87,7 @@ test('a peer that has crashed delays one search', async (t) => {
 });
 
 for (const member of [undefined, '0123456789abcdef']) {
-  test(`a machine ${member ? 'outside the roster' : 'of an older release'} suggests further ones`, async (t) => {
+  test(`a machine ${member ? 'outside the roster' : 'without local discovery'} suggests further ones`, async (t) => {
     const room = await roomOf(t, 1);
     const peer = room.peer(SECOND);
     peer.roster.close();
@@ -116,7 +116,7 @@ test('only a tracker in the network may lead to further machines', async (t) => 
   assert.equal(await isCompleteWith('192.0.2.99'), false);
 });
 
-test('the first question of an older release is answered', async (t) => {
+test('a question with only a port is answered', async (t) => {
   const room = await roomOf(t, 1);
   const { mdns } = room.lan.bareMachine(SENDER);
   const ports: number[] = [];
@@ -127,15 +127,12 @@ test('the first question of an older release is answered', async (t) => {
   assert.deepEqual(ports, [7070]);
 });
 
-test('a long list is repeated to the group without the machines that were found', async (t) => {
+test('the group gets only calls', async (t) => {
   const room = await roomOf(t, 3);
-  const names = Array.from({ length: 60 }, (_, i) => `pc-${i + 1}`);
-  const seal = new OfferSeal(room.key);
-  const targets = () => room.toGroup.splice(0).flatMap((datagram) => seal.open(datagram)?.to ?? []);
-  (await room.sender()).offer(...names);
-  assert.deepEqual(targets(), names);
-  await room.lan.pass(1_500);
-  assert.deepEqual(targets(), names.slice(3));
+  (await room.sender()).offer('all');
+  await room.lan.pass(10_000);
+  const kinds = room.toGroup.map((datagram) => new OfferSeal(null).open(datagram)?.kind);
+  assert.deepEqual(new Set(kinds), new Set(['call']));
 });
 
 for (const isClone of [false, true]) {

@@ -32,7 +32,7 @@ export interface KnownMachine extends SeenMachine {
   readonly isPresent: boolean;
   /** Why it ignores this peer's offers: only one side has a key, or the keys differ. */
   readonly refusal?: string | undefined;
-  /** Only if it has answered a call. Release 0.2.0 only reports. */
+  /** Only if it is present. */
   readonly contact?: { readonly hello: Hello; readonly mailbox: PeerEndpoint } | undefined;
 }
 
@@ -100,7 +100,7 @@ export class MachineTable {
   doubt(target: string): void {
     for (const row of this.#accepting.rows.values()) {
       const isFresh = this.#options.clock.now() - row.greetedAtMs < FRESH_MS;
-      if (!isFresh && row.machine.contact && this.includes(row.machine, target)) row.isDoubted = true;
+      if (!isFresh && this.includes(row.machine, target)) row.isDoubted = true;
     }
   }
 
@@ -130,16 +130,16 @@ export class MachineTable {
     return this.#accepting.rows.get(id)?.machine;
   }
 
-  /** Returns the present machine that accepts other peers there. Releases up to 0.4.0 do not say at which port. */
+  /** Returns the present machine that accepts other peers there. */
   withPeerAt({ host, port }: PeerEndpoint): KnownMachine | undefined {
-    const alike = this.present.filter(({ contact }) => contact && (contact.hello.port ?? port) === port);
+    const alike = this.present.filter(({ contact }) => contact!.hello.port === port);
     const hasAddress = (each: KnownMachine) => isAt({ ...each, addresses: each.contact!.hello.addresses }, host);
     return alike.find((each) => each.host === host) ?? alike.find(hasAddress);
   }
 
   /** Returns the id of a process that has spoken before. */
   idOf({ machine, instance }: Pick<Report, 'machine' | 'instance'>): string | undefined {
-    return instance && this.#accepting.ids.find(machine, instance);
+    return this.#accepting.ids.find(machine, instance);
   }
 
   /** Returns the id under which a machine that has stopped answering has probably returned, at a new address. */
@@ -186,7 +186,7 @@ export class MachineTable {
       return { before, machine: before };
     }
     const refusal = accepts ? undefined : refusalOf(hello, this.#options.hasKey);
-    const machine: KnownMachine = { ...this.#describe(id, hello, mailbox.host, hello.labels), refusal, contact };
+    const machine: KnownMachine = { ...this.#describe(id, hello, mailbox.host), refusal, contact };
     // The process has proven its key, or has taken the port of an earlier one.
     const isReplaced = (other: KnownMachine) =>
       other.host === mailbox.host && other.contact?.mailbox.port === mailbox.port;
@@ -198,24 +198,12 @@ export class MachineTable {
     return { before, machine };
   }
 
-  /** Takes a report as a sign of life. @returns undefined if there are too many machines */
-  reported(report: Report, host: string): KnownMachine | undefined {
+  /** Takes a report as a sign of life. @returns undefined unless a hello has made its machine present */
+  reported({ machine, instance }: Report, host: string): KnownMachine | undefined {
     const { ids, rows } = this.#accepting;
-    const { instance, challenge, name, calledAs, alsoCalled = [] } = report;
-    const id = instance ? ids.of(report.machine, instance, host) : ids.ofUnnamed(report.machine, challenge, host);
-    if (id === undefined) return undefined;
-    const presentUntilMs = this.#options.clock.now() + SILENT_MS;
-    const row = rows.get(id);
-    if (row) {
-      row.presentUntilMs = Math.max(row.presentUntilMs, presentUntilMs);
-      return row.machine;
-    }
-    // Without a hello, only the targets that it answers to reveal its labels.
-    const labels = [calledAs, ...alsoCalled].filter((target) => !answersTo({ name, labels: [] }, target));
-    const machine = this.#describe(id, report, host, labels);
-    rows.set(id, { machine, greetedAtMs: Number.NEGATIVE_INFINITY, presentUntilMs });
-    this.#changed(machine);
-    return machine;
+    const row = rows.get(ids.of(machine, instance, host) ?? '');
+    if (row) row.presentUntilMs = Math.max(row.presentUntilMs, this.#options.clock.now() + SILENT_MS);
+    return row?.machine;
   }
 
   /** Reads the file again when a search begins. Other commands add machines to it, and the user forgets some. */
@@ -277,7 +265,7 @@ export class MachineTable {
     const pairs = pairUp(this.#remembered, this.present);
     this.#remembered = this.#remembered.map((each) => {
       const latest = pairs.get(each);
-      return latest?.contact && silent.has(latest) ? asSeen(latest) : each;
+      return latest && silent.has(latest) ? asSeen(latest) : each;
     });
     for (const { id, refusal } of silent) (refusal ? this.#refusing : this.#accepting).rows.delete(id);
     for (const machine of silent) if (!machine.refusal) this.#forgetIfMoved(machine);
@@ -290,12 +278,13 @@ export class MachineTable {
     this.changes.emit(machine);
   }
 
-  #describe(id: string, claim: Hello | Report, host: string, labels: readonly string[]): KnownMachine {
+  #describe(id: string, hello: Hello, host: string): KnownMachine {
     const { clock, network } = this.#options;
-    const machine = Buffer.from(claim.machine).toString('hex');
+    const { name, labels } = hello;
+    const machine = Buffer.from(hello.machine).toString('hex');
     const tracker = network.isOnLink(host) ? undefined : this.#options.tracker?.();
-    const card = claim.kind === 'hello' ? cardAt(claim, host) : undefined;
-    return { id, machine, name: claim.name, host, card, labels, tracker, seenAt: clock.unixMs(), isPresent: true };
+    const card = cardAt(hello, host);
+    return { id, machine, name, host, card, labels, tracker, seenAt: clock.unixMs(), isPresent: true };
   }
 
   /** A machine that has changed its address within seconds was present twice, and would be missed for days. */

@@ -73,7 +73,12 @@ export function integer(key?: string, least = 0, most = Number.POSITIVE_INFINITY
   return { key, write: (value) => value, read: (found) => (fits(found) ? found : undefined) };
 }
 
-/** An older release does not send a new flag, which then reads as undefined. */
+/** It travels as its index, so the order of the values must stay. */
+export function oneOf<Value>(values: readonly Value[], key?: string): Field<Value> {
+  const read = (found: unknown) => (typeof found === 'number' ? values[found] : undefined);
+  return { key, write: (value) => values.indexOf(value), read };
+}
+
 export function flag(key?: string): Field<boolean> & Optional {
   return optional({ key, write: Number, read: (found) => (found === undefined ? undefined : found === 1) });
 }

@@ -9,13 +9,23 @@ import { programVersion } from '../../runtime/program-version.ts';
 import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { PROTOCOL } from '../base/protocol.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import type { Knock } from '../discovery/machines/meeting.ts';
 import type { Network } from '../discovery/network/network.ts';
 import type { RequestSocket } from '../discovery/network/request-socket.ts';
 import { ownCards } from './network-cards.ts';
 import { identityOf, keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
-import { type Call, type Hello, MAX_CARDS, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import {
+  type Call,
+  type ForeignOffer,
+  type Hello,
+  MAX_CARDS,
+  type Offer,
+  type Refusal,
+  type Report,
+  TOKEN_BYTES,
+} from './offer-messages.ts';
 import type { ReportedProgress } from './received-content.ts';
 import type { Named } from './targets.ts';
 
@@ -51,8 +61,8 @@ export interface OfferListenerOptions {
   readonly named?: (() => Named) | undefined;
   /** This peer's port for other peers. */
   readonly port: number;
-  /** @param isDirect true if it was sent to this machine alone */
-  readonly onOffer: (offer: Offer, from: PeerEndpoint, isDirect: boolean) => void;
+  readonly onOffer: (offer: Offer | ForeignOffer, from: PeerEndpoint) => void;
+  readonly onCall?: (run: Uint8Array, host: string) => void;
 }
 
 export class OfferListener {
@@ -87,10 +97,9 @@ export class OfferListener {
     const [member] = options.discovery.meetings.flatMap((meeting) => meeting.member ?? []);
     this.#about = {
       version: programVersion(),
+      protocol: PROTOCOL,
       hasKey: key !== null,
       keyMark: key === null ? undefined : keyMarkOf(key, this.#identity.instance),
-      asksAboutKeys: true,
-      takesLongLists: true,
       startedAt: Math.floor(options.scope.clock.unixMs() / 1_000),
       member: member === undefined ? undefined : Buffer.from(member, 'hex'),
       port,
@@ -124,13 +133,13 @@ export class OfferListener {
   }
 
   /** @param names the targets of the offer that include this machine */
-  reportOf({ infoHash, run }: Offer, names: readonly string[], progress: ReportedProgress): Report {
+  reportOf({ infoHash, run }: Offer | ForeignOffer, names: readonly string[], progress: ReportedProgress): Report {
     const [calledAs, ...alsoCalled] = names;
     const about = { ...this.#identity, name: this.named.name, port: this.#options.port, calledAs, alsoCalled };
-    return { kind: 'report', infoHash, run, challenge: NO_CHALLENGE, asksAboutKeys: true, ...about, ...progress };
+    return { kind: 'report', infoHash, run, challenge: NO_CHALLENGE, ...about, ...progress };
   }
 
-  send(report: Report, to: PeerEndpoint): void {
+  send(report: Report | Refusal, to: PeerEndpoint): void {
     this.#mailbox?.send(this.#seal.seal(report), to);
   }
 
@@ -145,13 +154,22 @@ export class OfferListener {
     const opened = this.#seal.open(datagram);
     // Anybody may ask who is there.
     const message = opened ?? (this.#options.key === null ? undefined : this.#plain.open(datagram));
-    if (message?.kind !== 'offer' && message?.kind !== 'call') return;
+    if (message?.kind !== 'call' && message?.kind !== 'offer' && message?.kind !== 'foreignOffer') return;
     if (this.#isFromHere(message.port, from.host)) return;
-    if (message.kind === 'offer') {
-      const isForOther = message.instance && Buffer.compare(message.instance, this.#identity.instance) !== 0;
-      if (opened && !isForOther) this.#options.onOffer(message, from, isDirect);
-    } else if (isDirect) this.#answer(message, from);
-    else if (this.#since(this.#greetedAtMs.get(runOf(message))) >= GREETED_MS) this.#knock(from);
+    if (message.kind === 'call') this.#called(message, from, isDirect);
+    else if (opened && this.#isForHere(message, isDirect)) this.#options.onOffer(message, from);
+  }
+
+  #isForHere(offer: Offer | ForeignOffer, isDirect: boolean): boolean {
+    if (offer.kind === 'foreignOffer') return true;
+    return isDirect && (!offer.instance || Buffer.compare(offer.instance, this.#identity.instance) === 0);
+  }
+
+  #called(call: Call, seeker: PeerEndpoint, isDirect: boolean): void {
+    this.#options.onCall?.(call.run, seeker.host);
+    const quietMs = call.isForNewcomers ? IN_TOUCH_MS : GREETED_MS;
+    if (isDirect) this.#answer(call, seeker);
+    else if (this.#since(this.#greetedAtMs.get(runOf(call))) >= quietMs) this.#knock(seeker);
   }
 
   #meet(seeker: PeerEndpoint, isMissed = false): Knock {

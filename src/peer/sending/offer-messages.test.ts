@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { encode } from '../../bittorrent/bencode.ts';
 import { MAX_DATAGRAM_BYTES } from '../../cluster/transport/datagram-seal.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { PROTOCOL } from '../base/protocol.ts';
 import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { OfferSeal } from './offer-datagrams.ts';
 import { decodeMessage, encodeMessage, MAX_TARGETS_BYTES, type Offer, type Report } from './offer-messages.ts';
@@ -15,6 +16,7 @@ const offer: Offer = {
   name: 'big.iso',
   size: 3 * 2 ** 30,
   port: 51_413,
+  mode: 'update',
   from: 'teacher',
   to: ['lab-a', 'pc-07'],
   run: Uint8Array.from(randomBytes(8)),
@@ -25,6 +27,9 @@ const report: Report = {
   run: offer.run,
   challenge: Uint8Array.from(randomBytes(8)),
   machine: Uint8Array.from(randomBytes(8)),
+  instance: Uint8Array.from(randomBytes(8)),
+  port: 6881,
+  alsoCalled: [],
   name: 'pc-07',
   calledAs: 'lab-a',
   state: 'paused',
@@ -54,8 +59,9 @@ test('the longest texts fit into a datagram, and are cut between characters', ()
   assert.equal(decoded?.name, '🦆'.repeat(MAX_TEXT_BYTES / 4));
 });
 
-test('ignores other versions and anything malformed', () => {
-  assert.equal(decodeMessage(encode({ v: 2, y: 'o' })), undefined);
+test('ignores other protocols and anything malformed', () => {
+  const later = Buffer.from(encodeMessage(offer)).toString('latin1').replace(`1:vi${PROTOCOL}e`, '1:vi99e');
+  assert.equal(decodeMessage(Buffer.from(later, 'latin1')), undefined);
   assert.equal(decodeMessage(encode({ v: 1, y: 'o', h: new Uint8Array(19), r: offer.run, n: 'x' })), undefined);
   fc.assert(
     fc.property(fc.nat(), fc.nat(255), fc.boolean(), (at, byte, isOffer) => {

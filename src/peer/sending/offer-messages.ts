@@ -1,10 +1,12 @@
 import { encode } from '../../bittorrent/bencode.ts';
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { SENDER_BYTES } from '../../net/discovery/mdns-notice.ts';
+import { PROTOCOL } from '../base/protocol.ts';
 import { VERSION_BYTES } from '../base/versions/version.ts';
 import type { OfferedAs } from '../content/offered-as.ts';
 import { HAND_OUT_ID_BYTES } from '../content/signing/hand-outs.ts';
 import type { Answer } from '../paths/entry-record.ts';
+import { DELIVERY_MODES } from './delivery-mode.ts';
 import { QUESTION_BYTES } from './key-question.ts';
 import * as field from './message-fields.ts';
 import { lacksField } from './reported-lacks.ts';
@@ -14,8 +16,8 @@ export const ALL_MACHINES = 'all';
 export const TOKEN_BYTES = 8;
 /** Longest `to` of one message, in bytes; more targets need several messages. Other lists are cut to it. */
 export const MAX_TARGETS_BYTES = 400;
-/** Messages of another version are ignored. */
-const VERSION = 1;
+/** Calls, knocks and hellos keep this number in every protocol, so that any two machines can name each other. */
+export const FIRST_PROTOCOL = 1;
 const MAX_VERSION_BYTES = 32;
 const KEY_BYTES = 32;
 const SIGNATURE_BYTES = 64;
@@ -30,11 +32,7 @@ export const MAX_CARDS = 16;
  */
 export type ReportState = (typeof STATES)[number];
 const STATES = ['asked', 'declined', 'downloading', 'paused', 'done'] as const;
-const STATE: field.Field<ReportState> = {
-  key: 's',
-  write: (state) => STATES.indexOf(state),
-  read: (found) => (typeof found === 'number' ? STATES[found] : undefined),
-};
+const STATE = field.oneOf(STATES, 's');
 
 /** The port for other peers of the machine that sends the message. By it, a peer also recognizes its own messages. */
 const port = field.integer('p', 0, 65_535);
@@ -48,11 +46,9 @@ const machine = field.bytes(TOKEN_BYTES, 'm');
 /** Identifies the process of that peer. */
 const instance = field.bytes(TOKEN_BYTES, 'i');
 const infoHash = field.bytes(INFO_HASH_BYTES, 'h');
-/** True if the machine reads the `sequence` of an offer. */
-const asksAboutKeys = field.flag('l');
 
 const MESSAGES = {
-  /** A machine that has a content offers it to others. Sent to the group, and to single machines that ask for it. */
+  /** A machine that has a content offers it to one whose hello has named the same protocol. */
   offer: {
     infoHash,
     run,
@@ -64,31 +60,23 @@ const MESSAGES = {
     from: field.text('f'),
     /** Machines and labels that should download it, or ALL_MACHINES. */
     to: field.list(field.text('t')),
-    /**
-     * Repeats the `challenge` of a report, which proves that this offer is not a replay. Missing in offers to the
-     * group.
-     */
-    echo: field.optional(field.bytes(TOKEN_BYTES, 'e')),
-    /** Only for a private content: the files that it replaces or deletes in an earlier delivery are not kept. */
-    isMirror: field.flag('m'),
-    /** The latest signed version, if the machines should follow its key. `infoHash` then only identifies the offer. */
-    follow: field.optional(field.bytes(VERSION_BYTES, 'w')),
-    // Releases up to 0.4.0 neither send nor read the rest.
-    /** Only for a private content: edits stay in the files that the sender has not changed. */
-    keepsEdits: field.flag('k'),
-    /** The signed version of a public content that replaces its earlier download. See `update-proof.ts`. */
-    update: field.optional(field.bytes(VERSION_BYTES, 'u')),
+    /** With `follow`, `infoHash` only identifies the offer. */
+    mode: field.oneOf(DELIVERY_MODES, 'm'),
+    /** From `encodeVersion`. With `follow`, it is the latest one. Missing if nobody has signed the content. */
+    version: field.optional(field.bytes(VERSION_BYTES, 'u')),
+    /** Only for a public content. See `update-proof.ts`. */
     updateProof: field.optional(field.bytes(SIGNATURE_BYTES, 's')),
+    /**
+     * It only asks the machine to connect, for a private content. `infoHash` is random then, and there is no name, size
+     * or mode.
+     */
+    isInvitation: field.flag('iv'),
+    /** Repeats the `challenge` of a report, which proves that this offer is not a replay. */
+    echo: field.optional(field.bytes(TOKEN_BYTES, 'e')),
     /** True if the sender has restarted, and may have missed the reports about an update. */
     isResumed: field.flag('c'),
-    /**
-     * Takes the place of `update` if edits must stay. Releases up to 0.5.0 see a plain offer, which replaces nothing.
-     * With `update` and a flag, 0.5.0 would ignore the flag and reset the edits.
-     */
-    correction: field.optional(field.bytes(VERSION_BYTES, 'x')),
-    /** The number of files in a folder. It is only shown. Releases up to 0.5.0 neither send nor read it. */
+    /** The number of files in a folder. It is only shown. */
     files: field.optional(field.integer('d')),
-    // Releases up to 0.6.0 neither send nor read the rest.
     /** The process that it is for, if any target is an address. Another one may have that address by now. */
     instance: field.optional(instance),
     /** Set if it may replace the delivery of another folder. Of two such offers of one name, the higher is the later. */
@@ -103,30 +91,23 @@ const MESSAGES = {
     isUnchanged: field.flag('au'),
     /** The sha1s of the earlier tries of the same command. This one lacks the files that have changed since. */
     continues: field.optional(field.list(field.bytes(INFO_HASH_BYTES, 'ct'))),
-    /** With `continues`, it takes the place of `update` in a plain public offer. */
-    retry: field.optional(field.bytes(VERSION_BYTES, 'rv')),
-    // Releases up to 0.7.0 neither send nor read the rest.
-    /** In a plain public offer. The swarm may name the version of another path with equal files. */
-    pathVersion: field.optional(field.bytes(VERSION_BYTES, 'pv')),
     /** Only with `handOut`: these fields of the hello of the sender's own peer, which gets the answers. */
     machine: field.optional(field.bytes(TOKEN_BYTES, 'sm')),
     addresses: field.optional(field.shortList('sa', MAX_ADDRESSES_BYTES)),
     cards: field.optional(cardList('sc')),
   },
-  /**
-   * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.
-   */
+  /** A machine tells the sender of an offer how far it is. */
   report: {
     infoHash,
     run,
     machine,
-    instance: field.optional(instance),
-    port: field.optional(port),
+    instance,
+    port,
     challenge: field.bytes(TOKEN_BYTES, 'c'),
     name: field.text('n'),
     /** The entry of `to` that includes this machine, and further ones. */
     calledAs: field.text('t'),
-    alsoCalled: field.optional(field.shortList('a', MAX_TARGETS_BYTES)),
+    alsoCalled: field.shortList('a', MAX_TARGETS_BYTES),
     state: STATE,
     /** Downloaded and verified. */
     bytesDone: field.integer('d'),
@@ -135,7 +116,7 @@ const MESSAGES = {
     reason: field.optional(field.text('w')),
     /**
      * A machine that is `downloading` sends one of these two, if it can tell: the code of its stall, which `reason`
-     * explains, or that it has none. Releases up to 0.4.0 neither send nor read them.
+     * explains, or that it has none.
      */
     stallCode: field.optional(field.text('x', MAX_CODE_BYTES)),
     isProgressing: field.flag('g'),
@@ -145,29 +126,30 @@ const MESSAGES = {
      */
     replacedIn: field.optional(field.text('k')),
     replacedFiles: field.optional(field.integer('f')),
-    /** With `done`: its name on the disk. Releases up to 0.4.0 send neither this nor the rest. */
+    /** With `done`: its name on the disk. */
     savedAs: field.optional(field.text('o')),
     /** True if its own name was taken. It then has another one, or was refused. */
     isBeside: field.flag('z'),
     /** Files of the user that stay in place of the sender's, and those that the update has renamed. */
     editsKept: field.optional(field.integer('e')),
     editsSetAside: field.optional(field.integer('u')),
-    /** True if it has read the `correction` of the offer. Releases up to 0.5.0 have not. */
-    isCorrecting: field.flag('j'),
-    // Releases up to 0.6.0 neither send nor read the rest.
-    asksAboutKeys,
     /** See `key-question.ts`. Each report repeats it until it is answered. */
     question: field.optional(field.bytes(QUESTION_BYTES, 'q')),
     /** The key of the other folder whose delivery this one replaces. */
     replacedKey: field.optional(field.bytes(KEY_BYTES, 'rk')),
-    /** With `done`: what its copy lacks. Releases up to 0.7.0 neither send nor read it. */
+    /** With `done`: what its copy lacks. */
     lacks: field.optional(lacksField('lk')),
   },
   /** Asks a machine who it is. */
-  call: { run, port },
+  call: {
+    run,
+    port,
+    /** True if it is only for machines that have not sent this seeker a hello lately. */
+    isForNewcomers: field.flag('w'),
+  },
   /** Asks for a call, and opens the sender's firewall for it. */
   knock: {},
-  /** The answer to a call. Releases up to 0.4.0 send nothing after `hasKey`. */
+  /** The answer to a call. A hello of any protocol must be readable, so no field after `version` may be required. */
   hello: {
     run,
     machine,
@@ -175,61 +157,85 @@ const MESSAGES = {
     name: field.text('n'),
     labels: field.shortList('g', MAX_TARGETS_BYTES),
     addresses: field.shortList('a', MAX_ADDRESSES_BYTES),
-    /** Of its program, such as `0.3.0`. */
+    /** Of its program, such as `1.2.0`. */
     version: field.text('u', MAX_VERSION_BYTES),
+    /** Missing means FIRST_PROTOCOL. */
+    protocol: field.optional(field.integer('pr')),
     hasKey: field.flag('k'),
     /** See `keyMarkOf`. */
     keyMark: field.optional(field.bytes(TOKEN_BYTES, 'q')),
     /** Its ID in the roster of its network. */
     member: field.optional(field.bytes(SENDER_BYTES, 'o')),
     port: field.optional(port),
-    // Releases up to 0.6.0 do not send the rest.
-    asksAboutKeys,
     /** For each of `addresses`, CARD_BYTES of a hash of its MAC address; no bytes if it has none. Unused cards follow. */
     cards: field.optional(cardList('c')),
     /** When its process began, Unix time in seconds. It orders the logins of one machine. */
     startedAt: field.optional(field.integer('s')),
-    /** True if it takes torrents up to LIST_LIMITS, and reads `continues` and `ContentInfo.withheld`. */
-    takesLongLists: field.flag('ll'),
+  },
+  /**
+   * An offer in the first protocol, whose senders do not look at the protocol of a hello. Only what `refusal` needs is
+   * read.
+   */
+  foreignOffer: { infoHash, run, port, from: field.text('f'), to: field.list(field.text('t')) },
+  /** The reply to it, which its sender reads as a report. */
+  refusal: {
+    infoHash,
+    run,
+    machine,
+    instance,
+    port,
+    challenge: field.bytes(TOKEN_BYTES, 'c'),
+    name: field.text('n'),
+    calledAs: field.text('t'),
+    alsoCalled: field.shortList('a', MAX_TARGETS_BYTES),
+    state: STATE,
+    bytesDone: field.integer('d'),
+    bytesPerSecond: field.integer('b'),
+    reason: field.optional(field.text('w')),
   },
 };
 
-export interface Offer extends field.MessageOf<typeof MESSAGES, 'offer'> {
-  /**
-   * It only asks the machines to connect, for a private content. `infoHash` is random then, and there is no name or
-   * size.
-   */
+/** The keys `v` and `y` of each kind. */
+const HEADS: readonly (readonly [kind: Message['kind'], protocol: number, letter: string])[] = [
+  ['offer', PROTOCOL, 'o'],
+  ['report', PROTOCOL, 'r'],
+  ['call', FIRST_PROTOCOL, 'c'],
+  ['knock', FIRST_PROTOCOL, 'k'],
+  ['hello', FIRST_PROTOCOL, 'h'],
+  ['foreignOffer', FIRST_PROTOCOL, 'o'],
+  ['foreignOffer', FIRST_PROTOCOL, 'f'],
+  ['foreignOffer', FIRST_PROTOCOL, 'i'],
+  ['refusal', FIRST_PROTOCOL, 'r'],
+];
+
+export type Offer = field.MessageOf<typeof MESSAGES, 'offer'>;
+export interface ForeignOffer extends field.MessageOf<typeof MESSAGES, 'foreignOffer'> {
+  /** See `Offer`. It has the letter `i`. */
   readonly isInvitation?: true | undefined;
 }
+export type Refusal = field.MessageOf<typeof MESSAGES, 'refusal'>;
 export interface Report extends field.MessageOf<typeof MESSAGES, 'report'> {
   /** The path that has `replacedKey`. It does not travel: the sender adds it. */
   readonly replacedSource?: string | undefined;
 }
 export type Call = field.MessageOf<typeof MESSAGES, 'call'>;
 export type Hello = field.MessageOf<typeof MESSAGES, 'hello'>;
-export type Message = Offer | field.MessageOf<typeof MESSAGES, 'report' | 'call' | 'knock' | 'hello'>;
-
-/** Returns the key `y`. Release 0.3.0 ignores `f`; it would take each version for another download. */
-function letterOf(message: Message): string {
-  if (message.kind !== 'offer') return message.kind[0];
-  return message.isInvitation ? 'i' : message.follow ? 'f' : 'o';
-}
+export type Message = ForeignOffer | field.MessageOf<typeof MESSAGES, Exclude<keyof typeof MESSAGES, 'foreignOffer'>>;
 
 /** Encodes a message as a bencoded dictionary. */
 export function encodeMessage(message: Message): Uint8Array {
-  return encode({ v: VERSION, y: letterOf(message), ...field.writeFields(MESSAGES[message.kind], { ...message }) });
+  const [kind, v, y] = HEADS.find(([each]) => each === message.kind)!;
+  return encode({ v, y, ...field.writeFields(MESSAGES[kind], { ...message }) });
 }
 
-/** Returns undefined if the bytes are not a message of this version. Texts and lists are cut to their limits. */
+/** Returns undefined if the bytes are no message that `HEADS` has. Texts and lists are cut to their limits. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const dictionary = field.dictionaryOf(bytes);
-  if (dictionary?.get('v') !== VERSION) return undefined;
+  if (!dictionary) return undefined;
   const y = field.text().read(dictionary.get('y'));
-  const [kind, fields] =
-    Object.entries(MESSAGES).find(([name]) => name[0] === (y === 'i' || y === 'f' ? 'o' : y)) ?? [];
-  const values = fields && field.readFields(fields, dictionary);
-  const message = values && ({ kind, ...values, ...(y === 'i' && { isInvitation: true }) } as Message);
-  return message && letterOf(message) === y ? message : undefined;
+  const [kind] = HEADS.find(([, protocol, letter]) => protocol === dictionary.get('v') && letter === y) ?? [];
+  const values = kind && field.readFields(MESSAGES[kind], dictionary);
+  return values && ({ kind, ...values, ...(y === 'i' && { isInvitation: true }) } as Message);
 }
 
 /** Returns undefined unless the offer is a hand-in. */

@@ -10,7 +10,7 @@ import type { DeliveryMode } from './delivery-mode.ts';
 import type { ProvenKey } from './key-question.ts';
 import type { Offer, Report } from './offer-messages.ts';
 
-/** What an offer asks of this peer, whatever its route and its sender's release. */
+/** What an offer asks of this peer, whatever its route. */
 export interface Arrival {
   readonly mode: DeliveryMode;
   readonly isPrivate: boolean;
@@ -19,8 +19,8 @@ export interface Arrival {
   readonly wanted: WantedContent & { readonly name: string };
   /** For a new download. Without a `version`, nothing is updated. */
   readonly options: Pick<ContentGetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
-  /** See `Offer`. A new download takes its key. It updates nothing. */
-  readonly pathVersion?: Version | undefined;
+  /** The version of a public offer, even without a proof. A new download takes its key. It updates nothing. */
+  readonly namedVersion?: Version | undefined;
   /** See `Offer`. Only if the sender has proven the key of `version`. */
   readonly sequence?: number | undefined;
   /** See `Offer`. It says nothing about a download unless `isOriginOf` does. */

@@ -78,7 +78,7 @@ export class OneLogin {
 }
 
 /** Returns whether a target is `all`, or a label of the machine. */
-export function isGroupOf({ labels }: Named, target: string): boolean {
+function isGroupOf({ labels }: Named, target: string): boolean {
   return answersTo({ name: ALL_MACHINES, labels }, sentAs(target));
 }
 

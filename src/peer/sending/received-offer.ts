@@ -9,7 +9,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { type AskAboutKeys, receive, recognize, type StartedArrival } from './arrival.ts';
-import { type DeliveryMode, modeOf } from './delivery-mode.ts';
+import { type DeliveryMode, shownMode } from './delivery-mode.ts';
 import { conflictOf, destinationOf, isCorrection, isSenders } from './destination.ts';
 import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
 import { KeyInquiry } from './key-inquiry.ts';
@@ -58,7 +58,7 @@ export interface UndecidedOffer {
   /** The number of files in a folder, as the sender claims. */
   readonly files?: number;
   /** Whether accepting it may replace files that this sender has delivered here before. */
-  readonly isCorrection?: boolean;
+  readonly isCorrection: boolean;
   /** Name of the offering machine, as it claims. */
   readonly from: string;
   readonly host: string;
@@ -78,7 +78,7 @@ export interface UndecidedOffer {
   readonly isFollowed?: true;
 }
 
-const SHOWN_MODES: Readonly<Record<DeliveryMode, Partial<UndecidedOffer>>> = {
+const SHOWN_MODES: Readonly<Record<DeliveryMode | 'mirror', Partial<UndecidedOffer>>> = {
   plain: {},
   update: { isUpdate: true },
   mirror: { isMirror: true },
@@ -165,7 +165,7 @@ export class ReceivedOffer {
   }
 
   get mode(): DeliveryMode {
-    return modeOf(this.offer, this.route.isPrivate);
+    return this.offer.mode;
   }
 
   get decision(): 'none' | 'accepted' | 'declined' {
@@ -187,7 +187,7 @@ export class ReceivedOffer {
     const details = { ...(files !== undefined && { files }), isCorrection: this.#isCorrection };
     const answer = answerOf(this.offer);
     const sent = isPrivate && { isPrivate, ...(code && { code }), ...(answer && { answerTo: answer.handOut }) };
-    return { id, sha1, name, size, from, host, ...details, ...sent, ...SHOWN_MODES[this.mode] };
+    return { id, sha1, name, size, from, host, ...details, ...sent, ...SHOWN_MODES[shownMode(this.mode, isPrivate)] };
   }
 
   /** Takes the offer, and each repetition of it. @param names its targets that include this machine */
@@ -272,7 +272,7 @@ export class ReceivedOffer {
   /** The offered content, if the peer has it anywhere and the sender may know that. */
   get #listed(): PeerContent | undefined {
     const { peer } = this.#reception;
-    if (this.offer.follow) return followedBy(peer, keyOf(this.offer)!);
+    if (this.mode === 'follow') return followedBy(peer, keyOf(this.offer)!);
     const content = peer.contents.get(this.sha1);
     return content && this.route.maySee(content) ? content : undefined;
   }
@@ -377,7 +377,7 @@ export class ReceivedOffer {
   #considerStranger(): void {
     const content = this.#listed;
     if (content === undefined || content.isPreview) this.#enter({ name: 'asking', question: 'get' });
-    else if (this.offer.follow) this.#enter({ name: 'accepted', entryId: this.#entryIdOf(content) });
+    else if (this.mode === 'follow') this.#enter({ name: 'accepted', entryId: this.#entryIdOf(content) });
     else this.#leaveAfter(this.#enter({ name: 'checking' }), () => this.#checkForStranger());
   }
 
@@ -409,7 +409,8 @@ export class ReceivedOffer {
     const { peer, arrivals } = this.#reception;
     const { offer, route } = this;
     const arrival = route.arrivalOf(offer, chosen);
-    if (!offer.follow && !route.isPrivate) await yieldToFollower(peer, offer, arrival.options.folder, this.#scope);
+    if (offer.mode !== 'follow' && !route.isPrivate)
+      await yieldToFollower(peer, offer, arrival.options.folder, this.#scope);
     if (this.#isHidden) {
       // It gets the same refusals as an unknown content.
       await destinationOf(peer, arrival);
@@ -464,7 +465,7 @@ export class ReceivedOffer {
 
   #outcome(content: PeerContent, { state, reason }: ReportedProgress): Partial<Report> {
     const lacks = state === 'done' ? content.download?.notCopied : undefined;
-    if (this.offer.follow || (state !== 'done' && state !== 'paused')) return { lacks };
+    if (this.mode === 'follow' || (state !== 'done' && state !== 'paused')) return { lacks };
     const editsKept = Math.max(this.#accepted?.edits ?? 0, editsOf(content).length) || undefined;
     if (state === 'paused') return { editsKept };
     const hasUpdated = this.#hasUpdated || this.offer.isResumed === true;
@@ -484,7 +485,8 @@ export class ReceivedOffer {
 
   #progress(content: PeerContent | undefined): ReportedProgress {
     const { peer } = this.#reception;
-    const present = content && (this.offer.follow ? followerProgress(peer, content) : progressOf(content, this.mode));
+    const present =
+      content && (this.mode === 'follow' ? followerProgress(peer, content) : progressOf(content, this.mode));
     const bytesDone = present?.bytesDone ?? 0;
     const state = this.#state;
     switch (state.name) {

@@ -12,10 +12,10 @@ import type { DeliveryMode } from './delivery-mode.ts';
 import { keyOf } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
-import type { Offer } from './offer-messages.ts';
+import type { ForeignOffer, Offer } from './offer-messages.ts';
 import type { OfferRoute } from './offer-route.ts';
+import { ForeignOffers } from './other-protocol.ts';
 import { PrivateReceiver } from './private/private-receiver.ts';
-import { SigningSenders } from './private/signing-senders.ts';
 import { NOTHING } from './received-content.ts';
 import {
   EXPIRED_MS,
@@ -38,7 +38,6 @@ export const MAX_OFFERS = 1_000;
 const NAMESAKE_MS = 3_600_000;
 
 const NOT_IN_BULK: Partial<Record<DeliveryMode, string>> = {
-  mirror: 'it is an update, which may delete files',
   update: 'it is an update, which may delete files',
   follow: 'it will keep changing',
 };
@@ -60,6 +59,7 @@ export class ReceivedOffers {
   readonly #reception: Reception & DatagramRouteOptions;
   readonly #listener: OfferListener;
   readonly #invitations: PrivateReceiver;
+  readonly #foreign: ForeignOffers;
   readonly #offers = new Map<string, ReceivedOffer>();
   readonly #addresses = new SenderAddresses(MAX_OFFERS);
 
@@ -76,7 +76,7 @@ export class ReceivedOffers {
 
   private constructor(options: ReceivedOffersOptions) {
     this.#options = options;
-    const { machine, peer } = options;
+    const { peer } = options;
     const scope = peer.scope.child();
     this.#scope = scope;
     this.#listener = new OfferListener({
@@ -85,17 +85,17 @@ export class ReceivedOffers {
       discovery: peer.discovery,
       port: peer.port,
       onOffer: (...offer) => this.#receive(...offer),
+      onCall: (...call) => this.#addresses.heard(...call),
     });
+    this.#foreign = new ForeignOffers(this.#listener, scope);
     const isOfferedPrivately = (sha1: string) =>
       this.#offers.values().some((each) => each.sha1 === sha1 && each.route.isPrivate && !each.route.isOver);
     const offersOf = (sha1: string) => [...this.#offers.values()].filter((each) => each.sha1 === sha1);
     const lookUps = { isOfferedPrivately, offersOf };
     this.#reception = { ...options, scope, listener: this.#listener, arrivals: new KeyedQueue(), ...lookUps };
-    const signingSenders = new SigningSenders(machine.folder);
     this.#invitations = new PrivateReceiver({
       ...options,
       scope,
-      signingSenders,
       identity: this.#listener.identity,
       hear: (...offer) => this.#hear(...offer),
     });
@@ -119,8 +119,8 @@ export class ReceivedOffers {
   async accept(sha1: string, folder?: string, id?: string, inBulk = false): Promise<PeerContent | undefined> {
     const [first, ...others] = this.#meant(sha1, id);
     if (first === undefined) return undefined;
-    // A program that gives no id is older than such offers, and has not told its user.
-    if ((first.mode === 'follow' || first.mode === 'update') && id === undefined) {
+    // A public offer has no code, so only its id shows that the user has seen what it does.
+    if (NOT_IN_BULK[first.mode] && !first.route.isPrivate && id === undefined) {
       const message = `${NOT_IN_BULK[first.mode]}; accept it with \`swarmkeeper accept\`, or give its id`;
       throw new OfferError('AMBIGUOUS_OFFER', message);
     }
@@ -152,31 +152,38 @@ export class ReceivedOffers {
     );
     const sender = ({ offer, route }: ReceivedOffer) => ({
       from: offer.from,
-      host: this.#addresses.of(offer.run, route.host),
+      host: this.#addresses.of(route.host),
     });
     return join(folder, folderAmong(sender(received), recent.map(sender)));
   }
 
   /** Takes the offer of a private content, which came through an encrypted connection. */
   #hear(offer: Offer, route: OfferRoute): void {
-    const names = this.#namesIn(offer, true);
-    if (names.length === 0 || offer.follow) return;
+    const names = this.#namesIn(offer);
+    if (names.length === 0 || offer.mode === 'follow') return;
     this.#find(offer, `private ${route.code}`, () => route)?.heard(offer, names, route);
   }
 
-  #receive(offer: Offer, from: PeerEndpoint, isDirect: boolean): void {
-    const names = this.#namesIn(offer, isDirect);
+  #receive(offer: Offer | ForeignOffer, from: PeerEndpoint): void {
+    const names = this.#namesIn(offer);
     if (names.length === 0) return;
-    this.#addresses.heard(offer.run, from.host);
-    if (offer.isInvitation) this.#invited(offer, from, names);
-    else this.#offered(offer, from, names, isDirect);
+    if (offer.kind === 'foreignOffer') this.#refuse(offer, from, names);
+    else if (offer.isInvitation) this.#invited(offer, from, names);
+    else this.#offered(offer, from, names);
   }
 
-  #offered(offer: Offer, from: PeerEndpoint, names: readonly string[], isDirect: boolean): void {
+  /** The sender of an invitation takes reports only from a channel. */
+  #refuse(offer: ForeignOffer, from: PeerEndpoint, names: readonly string[]): void {
+    const refusal = this.#foreign.refuse(offer, from.host, names);
+    this.#listener.send(refusal, from);
+    if (offer.isInvitation) this.#invitations.invited(offer, from.host, names[0], refusal);
+  }
+
+  #offered(offer: Offer, from: PeerEndpoint, names: readonly string[]): void {
     const sender = { host: from.host, port: offer.port };
     const received = this.#find(offer, `public ${keyOf(offer)}`, () => new DatagramRoute(sender, this.#reception));
     if (!(received?.route instanceof DatagramRoute)) return;
-    received.route.heard(offer, from, isDirect);
+    received.route.heard(offer, from);
     received.heard(offer, names, received.route);
   }
 
@@ -188,8 +195,8 @@ export class ReceivedOffers {
   }
 
   /** Returns the targets that include this machine. A sender names an address only to the machine that has it. */
-  #namesIn({ to }: Offer, isDirect: boolean): string[] {
-    return to.filter((target) => answersTo(this.#listener.named, target) || (isDirect && isAddress(target)));
+  #namesIn({ to }: Pick<Offer, 'to'>): string[] {
+    return to.filter((target) => answersTo(this.#listener.named, target) || isAddress(target));
   }
 
   /** @param variant tells offers of one run apart @returns undefined if there is no room for a new one */

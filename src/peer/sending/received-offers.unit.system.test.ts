@@ -43,7 +43,7 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   writeFileSync(join(folder, 'big.iso'), randomBytes(SIZE));
   const { infoHash, sha1 } = (await sender.paths.share(join(folder, 'big.iso'))).content;
   const about = { infoHash, name: 'big.iso', size: SIZE, port: sender.port, from: 'teacher', to: ['all'] };
-  const offer: Offer = { kind: 'offer', ...about, run: randomBytes(8) };
+  const offer: Offer = { kind: 'offer', mode: 'plain', ...about, run: randomBytes(8) };
   const seal = new OfferSeal(key);
   const states: string[] = [];
   const socket = createSocket('udp4');
@@ -58,6 +58,9 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   await once(socket, 'listening');
   socket.setMulticastInterface(HOST);
   const { host, port } = offerGroup(lan.group);
+  // The machine's knock shows where its mailbox is.
+  socket.send(new OfferSeal(null).seal({ kind: 'call', run: offer.run, port: sender.port }), port, host);
+  const [, mailbox] = await once(socket, 'message');
   const peers = [{ host: HOST, port: sender.port }];
   return {
     offers,
@@ -67,7 +70,7 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
     sha1,
     peers,
     states,
-    send: () => socket.send(seal.seal(offer), port, host),
+    send: () => socket.send(seal.seal(offer), mailbox.port, mailbox.address),
   };
 }
 

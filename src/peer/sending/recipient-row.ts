@@ -54,16 +54,13 @@ export const UNHEARD = {
   bytesPerSecond: 0,
   reason: undefined,
 } as const;
-const UNCHECKED = 'its release does not check whether the files are still there';
 
 export function lastReport(
   report: Report,
   { code, atMs, silentAtMs }: Pick<LastReport, 'code' | 'atMs' | 'silentAtMs'>,
   before?: LastReport,
 ): LastReport {
-  const isUnchecked = !report.instance && report.state === 'done' && (!before || before.report.reason === UNCHECKED);
-  const counted = isUnchecked ? { ...report, reason: UNCHECKED } : report;
-  return { report: counted, code, atMs, silentAtMs, progressedAtMs: progressedAtMs(report, atMs, before) };
+  return { report, code, atMs, silentAtMs, progressedAtMs: progressedAtMs(report, atMs, before) };
 }
 
 export function finalOutcomeOf({ report }: LastReport): FinalOutcome | undefined {
@@ -85,13 +82,8 @@ export function progressOf(last: LastReport, nowMs: number, epochMs: number): Om
   return stall ? { ...row, stall: { ...stall, since: Math.round(epochMs + last.progressedAtMs) } } : row;
 }
 
-/** Describes a machine that gets no offer, because its release would refuse the torrent or mishandle it. */
-export function tooOldFor(
-  version: string,
-  what: 'long list' | 'partial folder',
-): Omit<Recipient, 'id' | 'name' | 'host'> {
-  const item = what === 'long list' ? 'such a long list of files' : 'a folder without the files that have changed';
-  const reason = `its release ${version} cannot receive ${item}; update Swarmkeeper there`;
+/** Describes a machine that gets no offer, because it speaks another protocol. */
+export function awaitingUpgrade(reason: string): Omit<Recipient, 'id' | 'name' | 'host'> {
   return { state: 'paused', bytesDone: 0, bytesPerSecond: 0, reason, needsUpgrade: true };
 }
 

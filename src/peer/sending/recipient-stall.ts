@@ -5,7 +5,7 @@ import { STALL_MS } from '../content/stall.ts';
 import type { Report } from './offer-messages.ts';
 
 export interface RecipientStall {
-  /** A `StallCode` of the machine's release, or SILENT, NOT_ACCEPTED or NO_PROGRESS. */
+  /** A `StallCode` of the machine, or SILENT, NOT_ACCEPTED or NO_PROGRESS. */
   readonly code: string;
   readonly message: string;
   /** The last progress, Unix time in milliseconds on the sender's clock. */

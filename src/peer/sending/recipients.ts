@@ -22,8 +22,10 @@ import { AddressPins, type StoredPins } from './address-pins.ts';
 import type { MachineSearch } from './machine-search.ts';
 import { type KnownMachine, type MachineTable, SILENT_MS } from './machine-table.ts';
 import type { Report } from './offer-messages.ts';
-import { isGroupOf, mayMeanOtherLogin, OneLogin, type RefusedTargets } from './one-login.ts';
+import { mayMeanOtherLogin, OneLogin, type RefusedTargets } from './one-login.ts';
+import { upgradeReasonOf } from './other-protocol.ts';
 import {
+  awaitingUpgrade,
   deadlinesOf,
   type FinalOutcome,
   finalOutcomeOf,
@@ -31,7 +33,6 @@ import {
   lastReport,
   progressOf,
   type Recipient,
-  tooOldFor,
   UNHEARD,
 } from './recipient-row.ts';
 import { silentStall } from './recipient-stall.ts';
@@ -42,7 +43,6 @@ import {
   GROUP_ANSWERED_MS,
   type Silence,
   silenceOf,
-  whyNoFollower,
 } from './silent-targets.ts';
 import { isAddress, isAll, pinOf, sentAs, shownTarget } from './targets.ts';
 
@@ -96,7 +96,6 @@ interface Line extends Likeness {
 interface Run {
   readonly search: Search;
   readonly hasLongList: () => boolean;
-  readonly isPartial: boolean;
   readonly begunAtMs: number;
   /** The Unix time at which the clock was 0. */
   readonly epochMs: number;
@@ -144,15 +143,11 @@ export class Recipients {
     const absent = new Map(table?.absent.map((machine) => [machine.id, machine]));
     const searchedMs = nowMs - this.#searchedSinceMs;
     const machines = Array.from(this.#lines.values(), (line) => {
-      const release = this.#tooOldRelease(line.id);
-      if (release !== undefined) {
-        const refusal = tooOldFor(release, this.#run!.isPartial ? 'partial folder' : 'long list');
-        return { id: line.id, name: line.name, host: line.host, ...refusal };
-      }
+      const upgrade = this.#isOwed(line) ? upgradeReasonOf(table?.get(line.id)) : undefined;
+      if (upgrade) return { id: line.id, name: line.name, host: line.host, ...awaitingUpgrade(upgrade) };
       if (line.outcome || line.last) return this.#reportedRow(line, nowMs);
       const machine = isAbsentId(line.id) ? absent.get(absentIdOf(line)) : table?.get(line.id);
-      const mismatch = table && !table.get(line.id) ? this.#explainPins(line, table) : undefined;
-      const reason = mismatch ?? (this.#options.isFollowed ? whyNoFollower(machine) : undefined);
+      const reason = table && !table.get(line.id) ? this.#explainPins(line, table) : undefined;
       const silence = reason ? { reason } : machine && silenceOf(line.targets[0], [machine], searchedMs);
       return this.#unheardRow(line.id, line.name, silence, nowMs);
     });
@@ -228,18 +223,6 @@ export class Recipients {
     return table.refusing.filter((machine) => names.some((target) => table.includes(machine, target)));
   }
 
-  /** The targets that would reach a served machine in the group, unless a machine that answers no calls needs them. */
-  get sparedTargets(): Set<string> {
-    const spared = new Set<string>();
-    const needed = new Set<string>();
-    for (const { id, name, targets } of this.#lines.values()) {
-      const machine = this.#run?.search.table.get(id);
-      if (!this.needsOffers(id)) for (const target of [name, ...targets]) spared.add(sentAs(target));
-      else if (machine && !machine.contact) for (const target of targets) needed.add(sentAs(target));
-    }
-    return spared.difference(needed);
-  }
-
   get hasExpired(): boolean {
     return this.#environment.clock.unixMs() >= (this.#options.until ?? Number.POSITIVE_INFINITY);
   }
@@ -258,22 +241,14 @@ export class Recipients {
     return this.#oneLogin !== undefined && this.targetsOf(machine).every((each) => mayMeanOtherLogin(machine, each));
   }
 
-  /** Returns whether a target may be sent by multicast, which every login hears. */
-  mayGoToGroup(target: string): boolean {
-    if (!this.#oneLogin || isAll(target)) return true;
-    return this.#run?.search.table.present.some((machine) => isGroupOf(machine, target)) ?? false;
-  }
-
   needsOffers(id: string): boolean {
     const line = this.#lines.get(id);
-    if (!line || this.hasExpired || this.#tooOldRelease(id) !== undefined) return false;
-    if (!line.outcome) return true;
-    if (this.#options.isRetry) return false;
-    return !(line.outcome.state === 'done' ? this.#isDoneFinal : this.isStored);
+    if (!line || this.hasExpired || upgradeReasonOf(this.#run?.search.table.get(id))) return false;
+    return this.#isOwed(line);
   }
 
-  /** Follows the table of machines until `endRun`. `OfferedContent` explains the other parameters. */
-  beginRun(search: Search, hasLongList = () => false, isPartial = false): void {
+  /** Follows the table of machines until `endRun`. @param hasLongList see `OfferedContent` */
+  beginRun(search: Search, hasLongList = () => false): void {
     const { table } = search;
     const { clock } = this.#environment;
     const stopListening = table.changes.on((machine) => {
@@ -286,7 +261,6 @@ export class Recipients {
     this.#run = {
       search,
       hasLongList,
-      isPartial,
       begunAtMs: clock.now(),
       epochMs: clock.unixMs() - clock.now(),
       stopListening,
@@ -311,7 +285,7 @@ export class Recipients {
     const table = this.#run?.search.table;
     const machine = table?.reported(report, host);
     if (!table || !machine) return undefined;
-    const claimed = [report.calledAs, ...(report.alsoCalled ?? [])].flatMap((each) => this.#bySent.get(each) ?? []);
+    const claimed = [report.calledAs, ...report.alsoCalled].flatMap((each) => this.#bySent.get(each) ?? []);
     // A machine answers to any address that is sent to it.
     const own = claimed.filter((target) => !isAddress(target) || this.#pins.includes(table, machine, target));
     const targets = own.filter((target) => !this.#oneLogin?.bars(table, machine, target));
@@ -343,12 +317,11 @@ export class Recipients {
     return this.#run ? this.#run.begunAtMs + this.#run.search.slownessMs : Number.POSITIVE_INFINITY;
   }
 
-  /** Returns the release of a present machine if it would refuse the torrent. */
-  #tooOldRelease(id: string): string | undefined {
-    const hello = this.#run?.search.table.get(id)?.contact?.hello;
-    if (!hello || hello.takesLongLists) return undefined;
-    const { isPartial, hasLongList } = this.#run!;
-    return (isPartial && !this.#lines.get(id)?.outcome) || hasLongList() ? hello.version : undefined;
+  /** Returns whether the outcome of a machine is still open to change. */
+  #isOwed({ outcome }: Line): boolean {
+    if (!outcome) return true;
+    if (this.#options.isRetry) return false;
+    return !(outcome.state === 'done' ? this.#isDoneFinal : this.isStored);
   }
 
   #meet(table: MachineTable, machines: readonly KnownMachine[]): void {
@@ -366,9 +339,9 @@ export class Recipients {
   }
 
   /** A clone at the address of a chosen machine gets its id in the table, but must not get its line. */
-  #separateClone({ id, contact }: KnownMachine, targets: readonly string[]): void {
+  #separateClone({ id }: KnownMachine, targets: readonly string[]): void {
     const line = this.#lines.get(id);
-    if (!line || !contact || fitsAddresses(line, targets)) return;
+    if (!line || fitsAddresses(line, targets)) return;
     this.#lines.delete(id);
     this.#addAbsent(line);
   }
@@ -458,7 +431,7 @@ export class Recipients {
     }
     // A machine that was only remembered with a label, and returns without it, is owed nothing.
     const unheard = away.filter(({ id, outcome, targets }) => isAbsentId(id) && !outcome && !targets.some(isAddress));
-    const others = table.present.filter(({ id, contact }) => contact && !this.#lines.has(id));
+    const others = table.present.filter(({ id }) => !this.#lines.has(id));
     for (const { id } of pairUp(absentOf(unheard, meant), others).keys()) this.#lines.delete(id);
   }
 

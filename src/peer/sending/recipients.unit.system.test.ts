@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { testScope } from '../../runtime/testing/test-scope.ts';
+import { PROTOCOL } from '../base/protocol.ts';
 import { STALL_MS } from '../content/stall.ts';
 import { MAX_MACHINES } from '../discovery/machine-ids.ts';
 import { MachineTable, SILENT_MS } from './machine-table.ts';
@@ -39,19 +40,24 @@ function deliveryTo(t, targets, { remembered = [], hasLongList = false, ...optio
   };
   const recipients = begin();
   const claim = (name, host) => ({ name, machine: token(name), instance: token(host), run: token('') });
+  const hello = (name, host, { accepts = true, ...told } = {}) => {
+    const about = { labels: ['lab'], addresses: [], version: '1.0.0', protocol: PROTOCOL, hasKey: true };
+    return table.greeted({ ...claim(name, host), ...about, ...told }, { host, port: 7070 }, accepts)?.machine.id;
+  };
   return {
     clock,
     recipients,
     begin,
     states: () => recipients.rows.map(({ state }) => state).sort(),
     lines: () => recipients.rows.map(({ name, state }) => `${name} ${state}`),
-    hello(name, host, { accepts = true, ...told } = {}) {
-      const hello = { ...claim(name, host), labels: ['lab'], addresses: [], version: '0.5.0', hasKey: true, ...told };
-      return table.greeted(hello, { host, port: 7070 }, accepts)?.machine.id;
-    },
+    hello,
+    /** Only a machine that has sent a hello gets an offer, so one comes first if it is missing. */
     report(name, host, told = {}) {
-      const about = { kind: 'report', infoHash: new Uint8Array(20), challenge: token(host), calledAs: to[0] };
-      const report = { ...about, ...claim(name, host), state: 'downloading', bytesDone: 0, bytesPerSecond: 0, ...told };
+      if (!table.get(table.idOf(claim(name, host))))
+        hello(name, host, { labels: to.filter((each) => each.startsWith('lab')).slice(0, 1) });
+      const about = { kind: 'report', infoHash: new Uint8Array(20), challenge: token(host), port: 1, calledAs: to[0] };
+      const progress = { alsoCalled: [], state: 'downloading', bytesDone: 0, bytesPerSecond: 0 };
+      const report = { ...about, ...claim(name, host), ...progress, ...told };
       return recipients.heard(decodeMessage(encodeMessage(report)), host);
     },
     pass(ms) {
@@ -82,8 +88,8 @@ test('a machine that stops reporting becomes silent, unless it is complete', (t)
 });
 
 test('a flood of invented machines uses a limited amount of memory', (t) => {
-  const { report, recipients } = deliveryTo(t, 'all');
-  for (let i = 0; i < MAX_MACHINES + 10; i++) report(String(i), A);
+  const { hello, recipients } = deliveryTo(t, 'all');
+  for (let i = 0; i < MAX_MACHINES + 10; i++) hello(String(i), `10.0.${i >> 8}.${i & 255}`);
   assert.equal(recipients.rows.length, MAX_MACHINES);
 });
 
@@ -130,18 +136,6 @@ test('the plain hello of a machine with the same key counts for nothing, before 
   for (const accepts of [false, true, false]) hello('pc', A, { accepts });
   report('pc', A);
   assert.deepEqual([recipients.rows.length, recipients.leftOut], [1, []]);
-});
-
-test('clones of release 0.2.0 are different machines, and what they had before is marked as unchecked', (t) => {
-  const { report, recipients } = deliveryTo(t, 'all');
-  const old = { instance: undefined };
-  for (const content of ['x', 'y', 'x']) report('lab', A, { ...old, ...DONE, challenge: token(content) });
-  report('lab', B, old);
-  report('lab', B, { ...old, ...DONE });
-  assert.deepEqual(
-    recipients.rows.map(({ reason }) => reason !== undefined),
-    [true, false],
-  );
 });
 
 /** @param keys for each machine, whether it has the sender's key */
@@ -192,7 +186,7 @@ function stallAfter(t, lastMs, fieldsAt, nowMs = lastMs) {
   return stall && { ...stall, since: stall.since - offeredAt };
 }
 
-test('a machine without progress has a reason after ten seconds, whatever its release', (t) => {
+test('a machine without progress has a reason after ten seconds', (t) => {
   const cases = [
     ['NOT_ACCEPTED', () => ({ state: 'asked' })],
     ['NO_PROGRESS', () => ({})],
@@ -275,7 +269,9 @@ test('a machine that moves within seconds ends with one line, but a known clone 
     hello('pc', B);
     report('pc', B, DONE);
     assert.deepEqual(states(), ['done', 'downloading']);
-    pass(SILENT_MS + 1);
+    pass(GONE_MS / 2);
+    hello('pc', B);
+    pass(GONE_MS / 2);
     return states();
   };
   assert.deepEqual(statesWith([]), ['done']);
@@ -314,12 +310,29 @@ test('repeated hellos and reports are no news', (t) => {
   }
 });
 
-test('a long list is offered to an older machine after its upgrade, which may then pause to parse it', (t) => {
-  const { recipients, hello, report, pass, states } = deliveryTo(t, 'lab', { hasLongList: true });
-  const id = hello('pc', A);
-  assert.deepEqual([states(), recipients.rows[0].needsUpgrade, recipients.needsOffers(id)], [['paused'], true, false]);
-  hello('pc', A, { takesLongLists: true });
-  assert.ok(recipients.needsOffers(id));
+test('a machine with another protocol is named with the side to upgrade, and gets offers once they agree', (t) => {
+  for (const [protocol, advice] of [
+    [undefined, /1\.0\.0 is too old .*; upgrade it$/],
+    [PROTOCOL + 1, /1\.0\.0 is too new .*; upgrade Swarmkeeper here$/],
+  ]) {
+    const { recipients, hello } = deliveryTo(t, 'lab');
+    const id = hello('pc', A, { protocol });
+    assert.partialDeepStrictEqual(recipients.rows, [{ name: 'pc', state: 'paused', needsUpgrade: true }]);
+    assert.match(recipients.rows[0].reason, advice);
+    assert.equal(recipients.needsOffers(id), false);
+    hello('pc', A);
+    assert.equal(recipients.needsOffers(id), true);
+  }
+});
+
+test('a machine that was served before the upgrade of the sender stays served', (t) => {
+  const { hello, states } = stored(t, [owedAt(A, DONE)]);
+  hello('pc', A, { protocol: undefined });
+  assert.deepEqual(states(), ['done']);
+});
+
+test('a machine may pause to parse a long list', (t) => {
+  const { report, pass, states } = deliveryTo(t, 'lab', { hasLongList: true });
   report('pc', A);
   pass(2 * SILENT_MS);
   assert.deepEqual(states(), ['downloading']);

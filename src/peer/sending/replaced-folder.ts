@@ -48,7 +48,7 @@ export async function replacementIn(peer: SendingPeer, entry: PlacedEntry, arriv
   if (key === undefined || key === options.version?.key) return { style };
   const wasUpdate = entry.saved?.receivedUpdates?.some((each) => each.sha1 === present!.sha1 && each.key === key);
   if (wasUpdate) return { style, replacedKey: key };
-  // Release 0.6.0 did not record the option for each machine. So nothing is discarded, but nothing is doubled either.
+  // A lineage does not record the option for each machine. So nothing is discarded, but nothing is doubled either.
   const isContinued = proven.some((each) => each.key === key && each.isContinued);
   return { style: { ...style, onReplaced: 'keep', keepsUnchanged: !isContinued }, replacedKey: key };
 }

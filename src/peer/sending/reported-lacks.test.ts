@@ -13,6 +13,8 @@ const REPORT = {
   run: token,
   machine: token,
   instance: token,
+  port: 65_535,
+  alsoCalled: [],
   challenge: token,
   name: 'n'.repeat(63),
   calledAs: 'n'.repeat(63),

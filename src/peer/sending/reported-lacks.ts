@@ -12,7 +12,7 @@ const COUNT = field.integer(undefined, 1, Number.MAX_SAFE_INTEGER);
 const REASON = field.text(undefined, MAX_REASON_BYTES);
 const PATHS = field.shortList(undefined, MAX_PATHS_BYTES);
 
-/** One list `[kind, count, reason, ...paths]` for each kind. Older releases refuse a message that is nested deeper. */
+/** One list `[kind, count, reason, ...paths]` for each kind. `dictionaryOf` refuses a message that is nested deeper. */
 export function lacksField(key: string): field.Field<readonly Lack[]> {
   return {
     key,

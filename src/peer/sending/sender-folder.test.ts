@@ -18,12 +18,12 @@ test('no two machines share a folder, also on a disk that ignores case', () => {
 
 test('a machine that is heard over IPv4 and IPv6 has one folder, and its namesakes have others', () => {
   const addresses = new SenderAddresses(10);
-  /** @param runs for each offer, the addresses that it came from. The first one carries it */
+  /** @param runs for each search, the addresses that have called. The first one carries its offer */
   const folders = (...runs: string[][]) => {
     const senders = runs.map((hosts) => {
       const run = randomBytes(8);
       for (const host of hosts) addresses.heard(run, host);
-      return { from: 'pc', host: addresses.of(run, hosts[0]) };
+      return { from: 'pc', host: addresses.of(hosts[0]) };
     });
     return senders.map((each) => folderAmong(each, senders));
   };

@@ -12,26 +12,31 @@ export interface Sender {
 }
 
 /**
- * Gives each sender one address. The same offer arrives over IPv4 and IPv6, and either can be first. A machine that
- * sends several files would thus look like two namesakes.
+ * Gives each sender one address. It calls over IPv4 and IPv6, and its offers take the way that has answered first. A
+ * machine that sends several files would thus look like two namesakes.
  */
 export class SenderAddresses {
-  /** By the run of an offer, in hex. */
+  /** By the `run` of a call, in hex. */
   readonly #ipv4: RecentMap<string, string>;
+  /** The last `run` from each IPv6 address. */
+  readonly #runs: RecentMap<string, string>;
 
-  /** @param most number of runs to remember */
+  /** @param most number of senders to remember */
   constructor(most: number) {
     this.#ipv4 = new RecentMap(most);
+    this.#runs = new RecentMap(most);
   }
 
+  /** Takes note of a call. */
   heard(run: Uint8Array, host: string): void {
     const key = Buffer.from(run).toString('hex');
     if (familyOf(host) === 4) this.#ipv4.set(key, this.#ipv4.get(key) ?? host);
+    else this.#runs.set(host, key);
   }
 
-  /** Replaces an IPv6 address with the first IPv4 address that sent the same run, if any. */
-  of(run: Uint8Array, host: string): string {
-    return familyOf(host) === 6 ? (this.#ipv4.get(Buffer.from(run).toString('hex')) ?? host) : host;
+  /** Replaces an IPv6 address with the first IPv4 address that has sent the same call, if any. */
+  of(host: string): string {
+    return this.#ipv4.get(this.#runs.get(host) ?? '') ?? host;
   }
 }
 

@@ -62,12 +62,6 @@ export function explainPin(target: string, present: readonly KnownMachine[]): st
   return hasOtherLogin ? 'somebody else is logged in there, so it waits for the right login' : undefined;
 }
 
-/** Explains why a machine ignores an offer to follow. */
-export function whyNoFollower(machine: KnownMachine | undefined): string | undefined {
-  if (!machine?.contact?.hello.version.startsWith('0.3.')) return undefined;
-  return 'its release cannot be asked to follow; run `swarmkeeper get NAME --follow` there, or upgrade it';
-}
-
 function includes(target: string, machine: KnownMachine): boolean {
   const pin = pinOf(target);
   if (pin) return machine.machine === pin.machine && machine.card === pin.card;

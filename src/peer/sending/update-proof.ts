@@ -6,33 +6,33 @@ import { isSignedBy, type SigningKey } from '../../runtime/ed25519.ts';
 import { parseVersion, type Version } from '../base/versions/version.ts';
 import type { Offer } from './offer-messages.ts';
 
-/** The field of an offer that carries the version. */
-export type RequestKind = (typeof KINDS)[number];
-const KINDS = ['update', 'correction', 'retry'] as const;
+/** The same key signs versions and channels. */
+const CONTEXT = Buffer.from('swarmkeeper offer\0');
 
-/** @param version from `encodeVersion` */
-export function asUpdate(offer: Offer, version: Uint8Array, signer: SigningKey, kind: RequestKind = 'update'): Offer {
-  const request = { ...offer, [kind]: version };
-  return { ...request, updateProof: signer.sign(signedText(request, kind)) };
+/** Returns whether a public offer would change an earlier download, and so needs the proof. */
+export function needsProof({ mode, version, continues }: Offer): boolean {
+  if (mode === 'plain') return version !== undefined && continues !== undefined;
+  return mode !== 'follow';
 }
 
-export function requestOf(offer: Offer): RequestKind | undefined {
-  return KINDS.find((kind) => offer[kind] !== undefined);
+/** @param offer has a version with the signer's key */
+export function withProof(offer: Offer, signer: SigningKey): Offer {
+  return { ...offer, updateProof: signer.sign(signedText(offer)) };
+}
+
+/** Returns the version of a public offer if it is that of the offered content. Anybody may have passed it on. */
+export function namedVersion(offer: Offer): Version | undefined {
+  const version = offer.version && parseVersion(offer.version);
+  return version?.sha1 === formatInfoHash(offer.infoHash) && !version.isPrivate ? version : undefined;
 }
 
 /** Returns the offered version if its publisher has signed this request. */
-export function provenUpdate(offer: Offer): Version | undefined {
-  const { updateProof, infoHash } = offer;
-  const kind = requestOf(offer);
-  if (!kind || !updateProof) return undefined;
-  const version = parseVersion(offer[kind]!);
-  if (!version || version.isPrivate || version.sha1 !== formatInfoHash(infoHash)) return undefined;
-  return isSignedBy(Buffer.from(version.key, 'hex'), signedText(offer, kind), updateProof) ? version : undefined;
+export function provenVersion(offer: Offer): Version | undefined {
+  const version = namedVersion(offer);
+  if (!version || !offer.updateProof) return undefined;
+  return isSignedBy(Buffer.from(version.key, 'hex'), signedText(offer), offer.updateProof) ? version : undefined;
 }
 
-/** The same key signs versions and all kinds of request. No signature must pass for another kind. */
-function signedText(offer: Offer, kind: RequestKind): Buffer {
-  const { run, to, continues = [] } = offer;
-  const context = Buffer.from(`swarmkeeper ${kind}\0`);
-  return Buffer.concat([context, run, offer[kind]!, Buffer.from(JSON.stringify(to)), ...continues]);
+function signedText({ run, version, mode, to, continues = [] }: Offer): Buffer {
+  return Buffer.concat([CONTEXT, run, version!, Buffer.from(JSON.stringify([mode, to])), ...continues]);
 }

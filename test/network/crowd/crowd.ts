@@ -83,8 +83,7 @@ export class Crowd {
     const args = [verb, file.path, ...names.flatMap((name) => ['--to', name])];
     if (verb === 'share' && !stays) args.push('--wait');
     if (keepsEdits) args.push('--keep-edits');
-    // Release 0.5.0 knows only this name for `send --update`.
-    if (updates) args.push(verb === 'send' ? '--mirror' : '--update');
+    if (updates) args.push('--update');
     // Commands log nothing by default, and those of earlier releases lack the option.
     if (program === SWARMKEEPER) args.push('--log-level', 'warn');
     return this.#run(this.#room.sender, program, args);

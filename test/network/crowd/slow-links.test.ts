@@ -7,7 +7,6 @@ import { test } from 'node:test';
 import { Random } from '../../../src/runtime/testing/random.ts';
 import { sampleText } from '../../../src/runtime/testing/sample-text.ts';
 import { SWARMKEEPER } from '../../harness/start-swarmkeeper.ts';
-import { programOf, releaseOf } from '../../upgrades/releases.ts';
 import { missingForLan } from '../lan.ts';
 import { Crowd } from './crowd.ts';
 import { Room, verifyCopies } from './room.ts';
@@ -32,16 +31,10 @@ async function copiesSent(room, file, work) {
 }
 
 test('text is compressed on a slow link', { skip }, async (t) => {
-  await using room = new Room({ receivers: 2, mbits: 10 });
-  const [current, old] = room.receivers;
+  await using room = new Room({ receivers: 1, mbits: 10 });
+  const [current] = room.receivers;
   const crowd = new Crowd(room);
-  const oldProgram = await programOf(releaseOf('0.6.0'));
   await crowd.start([current]);
-  await crowd.start([old], oldProgram);
-  const handOut = (options) => {
-    const file = newText(room);
-    return copiesSent(room, file, async () => verifyCopies(file, await crowd.handOut('send', file, options)));
-  };
 
   await t.test('by send, which says what it has saved', async () => {
     const file = newText(room);
@@ -80,11 +73,6 @@ test('text is compressed on a slow link', { skip }, async (t) => {
       assert.match(await get('packed', '--transport', 'utp'), /compression saved [\d.]+ MiB \(\d\d%\)/);
     });
     assert.ok(copies < 0.55, `${copies} copies left the sender`);
-  });
-
-  await t.test('but not to or from 0.6.0', async () => {
-    assert.ok((await handOut({ to: [old] })) > 1);
-    assert.ok((await handOut({ to: [current], program: oldProgram })) > 1);
   });
 
   await crowd.stop();

@@ -86,8 +86,7 @@ export class ConnectedPeer implements PeerControl {
     const hashing = { exclude, followLinks, leaveOutChanging, onFound, onProgress, signal };
     const sent = {
       to,
-      // Peers up to 0.5.0 know `update` only by this name.
-      mirror: options.update || options.mirror || undefined,
+      update: options.update || undefined,
       keepEdits: options.keepEdits,
       keepOthers: options.keepOthers,
     };
@@ -265,7 +264,6 @@ export class ConnectedPeer implements PeerControl {
       to,
       follow: options.follow,
       update: options.update,
-      mirror: options.mirror || undefined,
       keepEdits: options.keepEdits,
       keepOthers: options.keepOthers,
     };

@@ -47,7 +47,6 @@ export function followerCount(name: string, followers: readonly FollowerStatus[]
 
 function stateText({ state, version, problem, reason }: FollowerStatus, newest: number | null): string {
   if (state !== 'current' && state !== 'failed') return state;
-  // A follower of release 0.3.0 reports an edit as a failure.
   if (problem === 'EDITED') return version === newest ? 'edited' : 'behind, edited';
   if (problem === 'REPLACED') return 'behind by choice';
   if (state === 'current') return version === newest ? UP_TO_DATE : 'behind';

@@ -4,6 +4,7 @@ import { stateInWords } from '../../../peer/control/deliveries/delivery-summary.
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentHandle, ContentStatus, FollowerStatus } from '../../../peer/control/peer-control.ts';
 import { timedOut } from '../../../peer/control/peer-error.ts';
+import { shownName } from '../../../runtime/text/visible-text.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
@@ -30,6 +31,7 @@ export class FollowingView {
   /** A terminal has a table of the followers instead of a line for each change. */
   readonly #hasTable: boolean;
   /** By `FollowingStatus.id`. */
+  readonly #warned = new Set<string>();
   readonly #shown = new Map<string, Shown>();
 
   constructor(peer: LocalPeer, view: TransferView, options: NewsOptions & { readonly json: boolean }) {
@@ -90,6 +92,7 @@ export class FollowingView {
     if (content.following?.role !== 'watch') return;
     const before = new Map(shown.followers.map((each) => [each.id, each]));
     shown.followers = this.#peer.followersOf(content.following.key);
+    this.#tellOfUpgrades(shown);
     for (const { id, name, host, version, reason } of shown.followers) {
       const hasNewReason = reason !== undefined && reason !== before.get(id)?.reason;
       if (hasNewReason && !this.#hasTable) this.#view.warn(`${name} waits: ${reason}`);
@@ -98,6 +101,17 @@ export class FollowingView {
         ? []
         : [`${name}${host === null ? '' : ` (${host})`} has version ${version} of ${content.name}`];
       this.#view.say(lines, { event: 'follower', path: pathOf(content), id, name, host, version });
+    }
+  }
+
+  /** The delivery names the machines that it has asked. A follower that came by itself has its address as its ID. */
+  #tellOfUpgrades({ content, followers }: Shown): void {
+    if (this.#hasTable) return;
+    for (const { id, name, host, reason } of this.#peer.deliveries.absentFollowers(content.sha1, followers)) {
+      const line = `${shownName(name)} cannot follow ${content.name}: ${reason}`;
+      if (id !== host || this.#warned.has(line)) continue;
+      this.#warned.add(line);
+      this.#view.warn(line);
     }
   }
 

@@ -80,7 +80,7 @@ export function namesOf(machines: readonly { readonly name: string }[]): string 
   return machines.map(({ name }) => shownName(name)).join(', ');
 }
 
-/** Releases up to 0.4.0 did not store to whom they were sending. */
+/** Returns true for a content of `send`. Without a stored delivery, nobody knows to whom it was sent. */
 function isUntracked({ isShared, sentBy }: ContentStatus): boolean {
   return isShared === true && sentBy !== undefined;
 }

@@ -10,18 +10,14 @@ function parse(command, line: string) {
   return command.parseAsync(line.split(' '), { from: 'user' });
 }
 
-test('both commands take --mirror as an unlisted --update, and neither with --keep-edits', async () => {
+test('neither command takes --update with --keep-edits', async () => {
   for (const declare of [declareSend, declareShare]) {
-    assert.doesNotMatch(declare().helpInformation(), /mirror/);
-    for (const flag of ['--update', '--mirror']) {
-      assert.equal((await parse(declare(), `exam --to all ${flag}`)).opts().update, true);
-      await assert.rejects(parse(declare(), `exam --to all ${flag} --keep-edits`), /cannot be used with/);
-    }
+    await assert.rejects(parse(declare(), 'exam --to all --update --keep-edits'), /cannot be used with/);
   }
 });
 
 test('`share` refuses each option without machines, with --watch, and for a pipe', async () => {
-  for (const flag of ['--update', '--keep-edits', '--mirror']) {
+  for (const flag of ['--update', '--keep-edits']) {
     const refusals = {
       exam: `${flag} needs --to`,
       'exam --to all --watch': `leave out ${flag}`,
@@ -33,8 +29,8 @@ test('`share` refuses each option without machines, with --watch, and for a pipe
   }
 });
 
-test('a variable sets an option only for the command that had it in 0.5.0', async () => {
-  const variables = { SWARMKEEPER_UPDATE: '1', SWARMKEEPER_KEEP_EDITS: '1', SWARMKEEPER_MIRROR: '1' };
-  assert.deepEqual(await allArguments(declareSend(), [], variables), ['--keep-edits', '--mirror']);
+test('a variable that is meant for another command replaces no files', async () => {
+  const variables = { SWARMKEEPER_UPDATE: '1', SWARMKEEPER_KEEP_EDITS: '1' };
+  assert.deepEqual(await allArguments(declareSend(), [], variables), ['--keep-edits']);
   assert.deepEqual(await allArguments(declareShare(), [], variables), []);
 });

@@ -13,10 +13,5 @@ export function keepEditsOption() {
   return new Option(
     '--keep-edits',
     'For people who write in the files: correct your earlier delivery in place. An edited file is renamed only if you changed it too',
-  ).conflicts(['update', 'mirror']);
-}
-
-/** Scripts for releases 0.4.0 and 0.5.0 use this name. */
-export function mirrorOption() {
-  return new Option('--mirror', 'The same as --update').implies({ update: true }).hideHelp();
+  ).conflicts('update');
 }

@@ -2,6 +2,7 @@ import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import type { NearbyMachine } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
+import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { type Column, tableLines } from '../../terminal/table.ts';
@@ -37,6 +38,9 @@ export function machinesCommand() {
       if (json) for (const machine of machines) printJson(machine);
       else if (machines.length > 0) for (const line of tableLines(COLUMNS, machines)) printLine(line);
       else printError('No other machine answers. Run `swarmkeeper peer` on those that you want to send to.');
+      for (const { name, upgradeReason } of json ? [] : machines) {
+        if (upgradeReason) printError(`${shownName(name)}: ${withoutCodes(upgradeReason)}`);
+      }
     });
 }
 
@@ -48,7 +52,8 @@ const COLUMNS: readonly Column<NearbyMachine>[] = [
   { title: 'ACCEPTS', align: 'left', cell: acceptance },
 ];
 
-function acceptance({ key, accepts }: NearbyMachine): string {
+function acceptance({ key, accepts, needsUpgrade }: NearbyMachine): string {
+  if (needsUpgrade) return 'only after an upgrade';
   if (key === 'none') return accepts ? 'if its user agrees' : 'only without a key';
   return accepts ? 'with your key' : 'only with its key';
 }

@@ -44,10 +44,10 @@ test('no name can be taken for a code, which always comes first', () => {
   }
 });
 
-test('ordinary names stay as they are, and a mirror is named', () => {
+test('ordinary names stay as they are, and an update is named', () => {
   const offer = { id: '', sha1: '', name: 'exam-2026', size: 1, from: 'pc-07.lab', host: HOST, code: CODE };
   assert.match(
-    offerLine({ ...offer, isMirror: true }, 'URL'),
+    offerLine({ ...offer, isMirror: true, isCorrection: true }, 'URL'),
     /: pc-07\.lab \(10\.0\.0\.7\) offers exam-2026 .*not kept/,
   );
 });

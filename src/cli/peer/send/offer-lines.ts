@@ -22,11 +22,10 @@ type Effects = {
 /** Says what accepting an offer does besides adding files. */
 export function effectsOf({ isCorrection, isMirror, isUpdate, keepsEdits, isFollowed }: Effects): string[] {
   if (isFollowed) return isCorrection ? [FOLLOW_WARNING, KEEP_EDITS_NOTE] : [FOLLOW_WARNING];
-  // A running peer of release 0.5.0 does not tell, so any of its offers may be one.
-  if (isCorrection === false) return [];
+  if (!isCorrection) return [];
   if (keepsEdits) return [KEEP_EDITS_NOTE];
   if (isMirror || isUpdate) return [UPDATE_WARNING];
-  return isCorrection ? [CORRECTION_NOTE] : [];
+  return [CORRECTION_NOTE];
 }
 
 export function codeText(code: string | undefined): string {

@@ -5,7 +5,7 @@ import { peerRunningCommand } from '../peer-options.ts';
 import { withoutKeyOption } from '../sending-key.ts';
 import { dryRunOption, excludeOption, followLinksOption } from '../share/source-options.ts';
 import { timeoutOption } from '../timeout-option.ts';
-import { keepEditsOption, mirrorOption, updateOption } from './delivery-options.ts';
+import { keepEditsOption, updateOption } from './delivery-options.ts';
 import { machineTargets } from './machine-targets.ts';
 
 export function declareSend() {
@@ -32,7 +32,6 @@ export function declareSend() {
     )
     .addOption(updateOption())
     .addOption(keepEditsOption())
-    .addOption(mirrorOption())
     .option(
       '--background',
       'Let your peer send it, start that peer if necessary, and return without waiting. Machines that are off get it when they return, within 8 days',

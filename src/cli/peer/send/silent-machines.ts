@@ -18,7 +18,7 @@ export function silentLine(machine: MachineStatus): string {
 /**
  * For commands that leave the sending to the background peer.
  * @param privateTo the targets of a private delivery
- * @throws {CommandError} NOT_EVERYWHERE if a release is too old, or a target means several logins. The others are served
+ * @throws {CommandError} NOT_EVERYWHERE if a machine needs an upgrade, or a target means several logins. The others are served
  */
 export async function tellHandedOver(
   delivery: Delivery,

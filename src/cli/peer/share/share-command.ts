@@ -26,7 +26,7 @@ export function shareCommand() {
 
 /** @throws {CommanderError} for what does not work with --update and --keep-edits */
 function checkUpdate(paths: readonly string[], options: ShareOptions, command: CommandUnknownOpts): void {
-  const flag = options.keepEdits ? '--keep-edits' : options.mirror ? '--mirror' : '--update';
+  const flag = options.keepEdits ? '--keep-edits' : '--update';
   if (!options.to) command.error(`error: ${flag} needs --to: say which machines to update`);
   if (options.watch) command.error(`error: --watch updates the machines already, and keeps edits; leave out ${flag}`);
   if (paths.includes(PIPE)) {

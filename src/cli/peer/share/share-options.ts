@@ -4,7 +4,7 @@ import { port as portNumber } from '../../options/option-values.ts';
 import type { OptionsOf } from '../../options/options-of.ts';
 import { LINK_PORT, peerRunningCommand, trackerUrls } from '../peer-options.ts';
 import { pipeName } from '../pipe.ts';
-import { keepEditsOption, mirrorOption, updateOption } from '../send/delivery-options.ts';
+import { keepEditsOption, updateOption } from '../send/delivery-options.ts';
 import { machineTargets } from '../send/machine-targets.ts';
 import { withoutKeyOption } from '../sending-key.ts';
 import { timeoutOption } from '../timeout-option.ts';
@@ -41,7 +41,6 @@ export function declareShare() {
     )
     .addOption(updateOption())
     .addOption(keepEditsOption())
-    .addOption(mirrorOption())
     .option(
       '--wait',
       'Exit when all machines of --to have everything: with 0, or with 1 and a list of those that do not',

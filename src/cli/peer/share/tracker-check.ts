@@ -76,7 +76,6 @@ export class TrackerCheck {
     }
   }
 
-  /** A peer of release 0.7.0 or earlier lists none. */
   async #trackers(): Promise<TrackerStatus[]> {
     const items = await this.#checked.peer.list();
     const shared = items.filter(({ id, sha1 }) => this.#keys.has(id) || this.#keys.has(sha1));

@@ -5,9 +5,8 @@ const MAX_TARGETS = 5;
 const WHAT = { file: 'file', link: 'link', folder: 'folder', mode: 'mode of', time: 'time of' } as const;
 
 /** Returns a warning for each kind of thing that a download lacks. @param path of its file or folder */
-export function notCopiedLines(path: string, { lacks, notCopied = [] }: ContentStatus): string[] {
-  // A running peer of a release up to 0.7.0 has only `notCopied`.
-  return (lacks ?? notCopied).map((lack) => {
+export function notCopiedLines(path: string, { lacks = [] }: ContentStatus): string[] {
+  return lacks.map((lack) => {
     const { what, reason, targets } = lack;
     if (targets) {
       const missing = targets.slice(0, MAX_TARGETS).join(', ') + (targets.length > MAX_TARGETS ? ' and more' : '');

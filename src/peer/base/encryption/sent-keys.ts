@@ -5,16 +5,12 @@ import type { TlsLink } from './tls-link.ts';
 
 /** One run of `send`, as a way to a content. */
 export interface Access {
-  /** Also accepts another key, but only from this address. */
-  admit(host: string, key: TlsKey): void;
   /** Ends it. The last one of a content keeps working until another is opened, so that begun downloads can finish. */
   release(): void;
 }
 
 interface Run {
   readonly key: TlsKey;
-  /** By address. */
-  readonly admitted: Map<string, TlsKey>;
   isReleased: boolean;
 }
 
@@ -40,16 +36,12 @@ export class SentKeys<Content extends object> {
 
   /** Accepts links with this key, and opens links with it. */
   open(content: Content, key: TlsKey): Access {
-    const run: Run = { key, admitted: new Map(), isReleased: false };
+    const run: Run = { key, isReleased: false };
     const keyring: Keyring = this.#keyrings.get(content) ?? { runs: [], stopListeners: [], links: new Map() };
     this.#keyrings.set(content, keyring);
     keyring.runs.push(run);
     this.expire(content);
     return {
-      admit: (host, other) => {
-        run.admitted.set(host, other);
-        this.#apply(content);
-      },
       release: () => {
         run.isReleased = true;
         if (keyring.runs.length > 1) this.expire(content);
@@ -57,7 +49,7 @@ export class SentKeys<Content extends object> {
     };
   }
 
-  /** Returns the keys that lead to a content from every address. */
+  /** Returns the keys that lead to a content. */
   keysOf(content: Content): TlsKey[] {
     return this.#keyrings.get(content)?.runs.map(({ key }) => key) ?? [];
   }
@@ -93,16 +85,16 @@ export class SentKeys<Content extends object> {
     if (!keyring) return;
     const { runs, links } = keyring;
     for (const stop of keyring.stopListeners) stop();
-    keyring.stopListeners = runs
-      .flatMap(({ key, admitted }) => [key, ...new Set(admitted.values())])
-      .map((key) => this.#pskTls.listen(key, (link) => this.#enter(content, link, key) && this.#onLink(link, content)));
-    for (const [link, identity] of links) if (!allows(runs, link, identity)) link.close();
+    keyring.stopListeners = runs.map(({ key }) =>
+      this.#pskTls.listen(key, (link) => this.#enter(content, link, key) && this.#onLink(link, content)),
+    );
+    for (const [link, identity] of links) if (!allows(runs, identity)) link.close();
   }
 
   /** @returns false if the link is not allowed; it is closed then */
   #enter(content: Content, link: TlsLink, { identity }: TlsKey): boolean {
     const keyring = this.#keyrings.get(content);
-    if (!keyring || !allows(keyring.runs, link, identity)) {
+    if (!keyring || !allows(keyring.runs, identity)) {
       link.close();
       return false;
     }
@@ -112,8 +104,6 @@ export class SentKeys<Content extends object> {
   }
 }
 
-function allows(runs: readonly Run[], { remote }: TlsLink, identity: string): boolean {
-  return runs.some(
-    ({ key, admitted }) => key.identity === identity || admitted.get(remote.host)?.identity === identity,
-  );
+function allows(runs: readonly Run[], identity: string): boolean {
+  return runs.some(({ key }) => key.identity === identity);
 }

@@ -1,6 +1,5 @@
 // Each shared path has a key, which follows from that path and a secret of the user. The key signs the versions that the
-// path publishes. For older receivers, it also signs updates from other folders (`lineages.ts`). Those are counted
-// apart, so that the followers of the path are not told of them.
+// path publishes.
 
 import { createHmac } from 'node:crypto';
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,7 +16,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import type { Version, VersionedContent } from '../../base/versions/version.ts';
 import { DeliveredPaths } from './delivered-paths.ts';
 import { HandOuts } from './hand-outs.ts';
-import { Lineages } from './lineages.ts';
+import { Lineages } from './migrations/lineages.ts';
 import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 
 /** The file in the folder of the user's peers. All of them use it. */
@@ -38,7 +37,7 @@ export class PathKeys {
   readonly deliveredPaths: DeliveredPaths;
   readonly handOuts: HandOuts;
   readonly lineages: Lineages;
-  /** The versions that only deliveries carry. Each counter continues above the other. */
+  /** The versions that only deliveries carry, since a lineage has used their key. Each counter continues above the other. */
   readonly #delivered: VersionCounter;
   readonly #path: string;
   readonly #scope: Scope;

@@ -13,7 +13,7 @@ interface SharedContent {
   /** Both are undefined for a download. */
   readonly sharedPath: string | undefined;
   readonly sharedAt: number | undefined;
-  /** Undefined if an earlier release shared it. */
+  /** Undefined if it was stored without one. */
   readonly version: Version | undefined;
 }
 

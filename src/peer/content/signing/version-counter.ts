@@ -21,9 +21,9 @@ import {
 /** The folder in the folder of the user's peers. */
 export const VERSIONS_FOLDER = 'versions';
 /**
- * Trackers order the contents of a path by a time, where release 0.2.0 put that of its clock. Now it is the path's
- * epoch plus the number. The epoch is fixed at the first version, this far ahead, so that it follows whatever a fast
- * clock has published before. Trackers accept twice as much.
+ * Trackers order the contents of a path by a time: the path's epoch plus the number. The epoch is fixed at the first
+ * version, this far ahead, so that it follows a share without a version, whose time is that of a clock that may be
+ * fast. Trackers accept twice as much.
  */
 export const EPOCH_LEAD_MS = 12 * 60 * 60 * 1_000;
 /** Each attempt but the last fails only because another process succeeded. */

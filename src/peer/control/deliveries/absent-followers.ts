@@ -1,7 +1,9 @@
 // Joins the delivery that asks machines to follow with the followers that report. On the wire, a follower has another
 // identity for each key, so only names and addresses can be compared.
 
-import { absentOf } from '../../discovery/machine-ids.ts';
+import { upgradeAdvice } from '../../base/protocol.ts';
+import { absentOf, type Likeness } from '../../discovery/machine-ids.ts';
+import type { ForeignMember } from '../../paths/versions/foreign-members.ts';
 import type { FollowerStatus, MachineStatus } from '../peer-control.ts';
 import { isRemembered } from './delivery-wait.ts';
 
@@ -15,6 +17,23 @@ export function absentFollowers(
     if (status.state !== 'done') return [status];
     // A machine that has just said `done` is about to report as a follower.
     return isRemembered(status) ? [{ ...status, state: 'silent', reason: 'it has followed before' }] : [];
+  });
+}
+
+/**
+ * Returns a row for each follower with another protocol, unless `listed` has its address. Only that address is known.
+ * @param seen machines that may give it a name
+ */
+export function foreignFollowers(
+  members: readonly ForeignMember[],
+  listed: readonly MachineStatus[],
+  seen: readonly Likeness[],
+): MachineStatus[] {
+  const unlisted = members.filter((member) => !member.isPublisher && !listed.some(({ host }) => host === member.host));
+  return unlisted.map(({ host, protocol }) => {
+    const name = seen.find((machine) => machine.host === host)?.name ?? host;
+    const reason = upgradeAdvice(protocol);
+    return { id: host, name, host, state: 'paused', bytesDone: 0, bytesPerSecond: 0, reason, needsUpgrade: true };
   });
 }
 

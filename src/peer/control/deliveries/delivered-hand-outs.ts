@@ -43,15 +43,6 @@ export class DeliveredHandOuts {
     return { answer, ...(isLaterClass && { isLaterClass }) };
   }
 
-  /** Releases up to 0.6.0 noted no hand-out for a stored delivery. @param begunAt Unix time in milliseconds */
-  async adopt({ id, to, mode }: DeliveryRecord, begunAt: number): Promise<void> {
-    const notes = this.#peer.keys?.handOuts;
-    const entry = this.#peer.paths.entries.withSha1(id);
-    if (!notes || entry?.path === undefined || notes.of(entry.path).length > 0) return;
-    const since = entry.saved?.handOuts?.[0]?.first ?? begunAt;
-    await notes.note(entry.path, { to, since, keepsEdits: mode === 'keep-edits' });
-  }
-
   /** Ends the hand-out of a content once its delivery has ended. @throws as `endDelivery` */
   async end(sha1: string, endDelivery: () => Promise<void>): Promise<void> {
     const path = this.#pathOf(sha1);

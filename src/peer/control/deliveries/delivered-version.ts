@@ -8,21 +8,21 @@ import type { SigningKey } from '../../../runtime/ed25519.ts';
 import { encodeVersion, signVersion, succession, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { DeliveredName } from '../../content/signing/delivered-paths.ts';
+import { continuedBy } from '../../content/signing/migrations/lineages.ts';
 import { type DeliveryMode, isExact } from '../../sending/delivery-mode.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
 import { coversTarget } from '../../sending/targets.ts';
-import { type HeldKey, heldKeysOf } from './held-keys.ts';
 
 export interface DeliveredVersion {
   /** The path whose key has signed it. */
   readonly origin: string;
   readonly version: Version;
-  // Release 0.6.0 stored none of the rest.
   /** See `DeliveryNote`. */
-  readonly sequence?: number | undefined;
+  readonly sequence: number;
   /** See `DeliverySummary`. */
   readonly replaces?: string | undefined;
-  readonly heldKeys?: readonly HeldKey[] | undefined;
+  /** True if some machines have its item under the key of another folder. See `Lineage`. */
+  readonly hasLineage?: boolean | undefined;
 }
 
 interface SignedDelivery {
@@ -45,28 +45,14 @@ export async function signDelivery(
   // A plain public offer replaces nothing, so it carries the version of the content.
   if (name.audience === 'public' && mode === 'plain') return { origin, version: own, sequence };
   const isReplacing = isExact(mode) && previous && previous.path !== origin && overlap(previous.to, to);
+  const lineages = continuedBy(await keys.lineages.of(name), origin, isExact(mode));
   return {
     origin,
     version: await keys.versionToDeliver(signer, own),
     sequence,
     replaces: isReplacing ? previous.path : undefined,
-    heldKeys: await heldKeysOf(keys, name, { source: origin, version: own, isExact: isExact(mode) }),
+    hasLineage: lineages.length > 0 || undefined,
   };
-}
-
-/** Release 0.6.0 signed an update with the key of another folder. Its numbers are in order, and below any clock's. */
-export async function withOwnKey<Order extends SignedDelivery>(
-  peer: SendingPeer,
-  content: PeerContent,
-  order: Order,
-): Promise<Order> {
-  const former = order.signed;
-  if (!former || former.sequence !== undefined) return order;
-  const signed = await signDelivery(peer, content, order);
-  if (!signed) return order;
-  const heldKeys = signed.heldKeys?.map((each) => (each.origin === former.origin ? { ...each, ...former } : each));
-  const version = former.origin === signed.origin ? former.version : signed.version;
-  return { ...order, signed: { origin: signed.origin, version, sequence: former.version.number, heldKeys } };
 }
 
 /** Returns the key that proves a run to be the original sender's; undefined for a download that is passed on. */
@@ -100,11 +86,11 @@ export function offeredVersion(
 export function supersedes(later: SignedDelivery, earlier: SignedDelivery): boolean {
   if (!later.signed || !earlier.signed || !isExact(later.mode) || !isExact(earlier.mode)) return false;
   if (!isDeepStrictEqual(nameOf(later.signed), nameOf(earlier.signed))) return false;
-  if ((later.signed.sequence ?? 0) <= (earlier.signed.sequence ?? 0)) return false;
+  if (later.signed.sequence <= earlier.signed.sequence) return false;
   return earlier.to.every((other) => later.to.some((target) => coversTarget(target, other)));
 }
 
-export function nameOf({ origin, version }: DeliveredVersion): DeliveredName {
+export function nameOf({ origin, version }: Pick<DeliveredVersion, 'origin' | 'version'>): DeliveredName {
   return { name: basename(origin), audience: version.isPrivate ? 'sent' : 'public' };
 }
 

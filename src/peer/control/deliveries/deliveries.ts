@@ -15,19 +15,20 @@ import { deliveryJobs } from '../../paths/entry-jobs.ts';
 import type { ContentOffers, ContentOffersOptions } from '../../sending/content-offers.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
+import { upgradeReasonOf } from '../../sending/other-protocol.ts';
 import { circleOf, REMEMBERED_MS, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
 import { coversTarget } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import type { Peer } from '../peer.ts';
 import type { DeliverySummary, FollowerStatus, MachineStatus, NearbyMachine, SendOptions } from '../peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../peer-error.ts';
-import { absentFollowers } from './absent-followers.ts';
+import { absentFollowers, foreignFollowers } from './absent-followers.ts';
 import { DeliveredHandOuts, type HandOutChoices } from './delivered-hand-outs.ts';
 import type { Command, DeliveryLoop } from './delivery-loop.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
-import { ofOtherEntries, withEntryIds, withOrders } from './equal-paths.ts';
+import { ofOtherEntries, withOrders } from './equal-paths.ts';
 import { latecomersOf } from './latecomers.ts';
 import { pinnedRecord } from './pinned-record.ts';
 import { seenFileIn } from './remembered-machines.ts';
@@ -299,15 +300,21 @@ export class Deliveries {
     return (this.#loopOf(sha1)?.leftOut ?? []).map(({ id, name, host }) => ({ id, name, host }));
   }
 
-  /** Returns the machines that were asked to follow a watched content, and are not among its followers. */
+  /** Returns the machines that were asked to follow a watched content, or try to, and are not among its followers. */
   absentFollowers(sha1: string, followers: readonly FollowerStatus[]): MachineStatus[] {
-    return this.#watchedAs(sha1) === undefined ? [] : absentFollowers(this.status(sha1).machines, followers);
+    if (this.#watchedAs(sha1) === undefined) return [];
+    const asked = absentFollowers(this.status(sha1).machines, followers);
+    const foreign = this.#peer.versions.foreignMembers(this.#peer.paths.statusOf(sha1)!.key!);
+    return foreign.length === 0 ? asked : [...asked, ...foreignFollowers(foreign, asked, this.remembered())];
   }
 
   /** Returns what `roomOf` needs of a delivery, even of a withdrawn one. */
   inRoom(sha1: string, followers: readonly FollowerStatus[]): RoomDelivery | undefined {
     const loop = this.#loopOf(sha1);
-    if (!loop) return undefined;
+    if (!loop) {
+      const foreign = this.absentFollowers(sha1, followers);
+      return foreign.length > 0 ? { recipients: foreign, lines: new Map() } : undefined;
+    }
     const recipients = loop.summary.mode === 'follow' ? this.absentFollowers(sha1, followers) : loop.status().machines;
     return { recipients, lines: loop.lines, handOut: this.handOuts.idOf(sha1) };
   }
@@ -377,13 +384,17 @@ export class Deliveries {
   }
 
   async #resume(stored: DeliveryRecord): Promise<void> {
-    const { id, until } = stored;
-    if (until !== null) await this.handOuts.adopt(stored, until - LIFETIME_MS);
-    const record = withEntryIds(stored, this.#peer.paths.entries.withSha1(id)?.id);
-    // Its entry must be on the disk before the record can move to a twin.
-    if (record !== stored) await this.#jobs!.save(id, record).catch(this.#warn);
+    const { id } = stored;
+    const record = stored.format < RECORD_FORMAT ? await this.#migrate(stored) : stored;
     const held = withOrders(record, (order) => this.#isHeld(id, order));
     await (held ? this.#start(held) : this.#jobs!.save(id, undefined).catch(this.#warn));
+  }
+
+  async #migrate(stored: DeliveryRecord): Promise<DeliveryRecord> {
+    const { fromFormat1 } = await import('./migrations/format-1.ts');
+    const record = await fromFormat1(stored, this.#peer);
+    await this.#jobs!.save(record.id, record).catch(this.#warn);
+    return record;
   }
 
   /** A machine that returns must not get last night's build from another folder first. */
@@ -546,9 +557,12 @@ function continuing(
   return { continues: [...continues, id].filter((sha1) => sha1 !== nextId), machines, pins, refused };
 }
 
-function asNearby({ id, name, host, labels, contact, refusal }: KnownMachine): NearbyMachine {
+function asNearby(machine: KnownMachine): NearbyMachine {
+  const { id, name, host, labels, contact, refusal } = machine;
   const { version, hasKey } = contact!.hello;
-  const accepts = refusal === undefined;
-  const key = !hasKey ? 'none' : accepts ? 'same' : 'other';
-  return { id, name, host, labels: [...labels], version, key, accepts };
+  const key = !hasKey ? 'none' : refusal === undefined ? 'same' : 'other';
+  const upgradeReason = upgradeReasonOf(machine);
+  const accepts = refusal === undefined && upgradeReason === undefined;
+  const upgrade = upgradeReason !== undefined && { needsUpgrade: true, upgradeReason };
+  return { id, name, host, labels: [...labels], version, key, accepts, ...upgrade };
 }

@@ -9,6 +9,7 @@ import { firstAfter, Wakeup } from '../../../runtime/wakeup.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { isAmong, type Likeness } from '../../discovery/machine-ids.ts';
 import type { ContentOffers } from '../../sending/content-offers.ts';
+import { shownMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
 import { Recipients } from '../../sending/recipients.ts';
 import type { SeenMachine } from '../../sending/seen-machines.ts';
@@ -17,14 +18,13 @@ import { isAll } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import { CHANGES } from '../../store/storage.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
-import { withOwnKey } from './delivered-version.ts';
 import { type DeliveryEnd, type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
 import { shownTargets, statusOfRow, tally, tallyOfLaterClass, withoutRun, withoutSource } from './delivery-summary.ts';
 import { type DeliveryStatus, DeliveryWait } from './delivery-wait.ts';
 import { type Latecomers, latecomersAmong, NO_LATECOMERS, stillAwaited, withoutForgotten } from './latecomers.ts';
 import type { OpenDelivery } from './more-targets.ts';
-import { pinnedRecord, pinsOf } from './pinned-record.ts';
+import { pinnedRecord } from './pinned-record.ts';
 
 /** The pause before it tries again to open the sockets. */
 const RETRY_MS = 1_000;
@@ -81,6 +81,7 @@ export class DeliveryLoop {
   readonly #command: Command | undefined;
   /** The entry that serves its content. Undefined for a watched path. */
   readonly #entryId: string | undefined;
+  readonly #isPrivate: boolean;
   readonly #scope: Scope;
   readonly #recipients: Recipients;
   readonly #wakeup: Wakeup;
@@ -105,11 +106,12 @@ export class DeliveryLoop {
     this.#parts = parts;
     this.#command = command;
     this.#entryId = parts.peer.paths.entries.withSha1(record.id)?.id;
+    this.#isPrivate = record.signed?.version.isPrivate ?? this.source?.isPrivate === true;
     this.#scope = parts.scope.child();
     this.#wakeup = new Wakeup(this.#scope, () => this.#due.resolve());
     this.#recipients = new Recipients(record.to, this.#scope, {
       machines: record.machines,
-      pins: pinsOf(record),
+      pins: record.pins,
       refused: record.refused,
       isPrivate: this.source?.isPrivate === true,
       hasSeveralOrders: Boolean(record.earlier?.length),
@@ -364,7 +366,6 @@ export class DeliveryLoop {
     if (this.#hasRestarted && this.#wanted.confirms) return held(NOBODY_CONFIRMS);
     const offers = await this.#parts.offers().catch((error: Error) => error);
     if (offers instanceof Error) return { name: 'held', problem: offers.message, retries: true };
-    await this.#useOwnKeys();
     const content = this.source;
     if (!content?.download) return held(`the sender cannot supply it: ${content?.reason ?? 'its files are not open'}`);
     const record = this.#wanted;
@@ -383,15 +384,6 @@ export class DeliveryLoop {
     });
     this.wake();
     return { name: 'open', offers, wait: new DeliveryWait(this.#scope.clock.now()) };
-  }
-
-  async #useOwnKeys(): Promise<void> {
-    const { source } = this;
-    if (!source?.download) return;
-    const { peer } = this.#parts;
-    const record = await withOwnKey(peer, source, this.#wanted);
-    const earlier = record.earlier?.map((order) => withOwnKey(peer, source, order));
-    this.#wanted = earlier ? { ...record, earlier: await Promise.all(earlier) } : record;
   }
 
   #enter(state: State): void {
@@ -451,7 +443,7 @@ export class DeliveryLoop {
       ...shownTargets(to, this.lines),
       ...replaces,
       ...answered,
-      mode,
+      mode: shownMode(mode, this.#isPrivate),
       state,
       until,
       ...counted,

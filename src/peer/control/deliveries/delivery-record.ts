@@ -1,4 +1,4 @@
-// What `peer.db` keeps of a delivery, as a job. Releases up to 0.4.0 neither read nor change these jobs.
+// What `peer.db` keeps of a delivery, in the row of its entry.
 
 import type { Answer } from '../../paths/entry-record.ts';
 import type { StoredPins } from '../../sending/address-pins.ts';
@@ -9,8 +9,8 @@ import type { DeliverySummary } from '../peer-control.ts';
 import type { DeliveredVersion } from './delivered-version.ts';
 import type { Latecomers } from './latecomers.ts';
 
-/** A record of a later format is left alone. */
-export const RECORD_FORMAT = 1;
+/** A record of a later format is left alone. `migrations/` converts the earlier ones. */
+export const RECORD_FORMAT = 2;
 
 export type DeliveryEnd = Exclude<DeliverySummary['state'], 'open' | 'held'>;
 
@@ -23,7 +23,7 @@ export interface DeliveryRecord {
   readonly path?: string | undefined;
   readonly to: readonly string[];
   readonly mode: DeliveryMode;
-  /** The ID of the entry that the user has named. Missing for `follow`, and in releases up to 0.7.0. */
+  /** The ID of the entry that the user has named. Missing for `follow`. */
   readonly entryId?: string | undefined;
   /** Without it, the offers carry the content's own version. */
   readonly signed?: DeliveredVersion | undefined;
@@ -40,12 +40,11 @@ export interface DeliveryRecord {
   /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
   readonly until: number | null;
   readonly machines: readonly OwedMachine[];
-  /** Missing for releases up to 0.6.0. See `pinned-record.ts`. */
+  /** See `pinned-record.ts`. */
   readonly pins?: StoredPins | undefined;
   readonly refused?: RefusedTargets | undefined;
-  /** Release 0.5.0 takes each of these as final. */
   readonly end?: DeliveryEnd | undefined;
-  /** Missing if it is not stored, if it is for `follow`, or if release 0.5.0 has begun it. */
+  /** Missing if it awaits nobody but `machines`. */
   readonly latecomers?: Latecomers | undefined;
   /** True once it has been complete or declined. From then on, it is only for `machines` and `latecomers`. */
   readonly hasRested?: boolean | undefined;

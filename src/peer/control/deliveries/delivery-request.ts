@@ -5,12 +5,11 @@ import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { OfferOptions } from '../peer-control.ts';
 import { PeerError } from '../peer-error.ts';
 
-/** @param isSent true for a content of `send` @throws {PeerError} BAD_REQUEST */
-export function modeFrom(options: OfferOptions, isSent: boolean): DeliveryMode {
-  const exact = isSent ? 'mirror' : 'update';
-  const modes = { follow: 'follow', update: exact, mirror: exact, keepEdits: 'keep-edits' } as const;
+/** @throws {PeerError} BAD_REQUEST */
+export function modeFrom(options: OfferOptions): DeliveryMode {
+  const modes = { follow: 'follow', update: 'update', keepEdits: 'keep-edits' } as const;
   const given = (Object.keys(modes) as (keyof typeof modes)[]).filter((name) => options[name]);
-  if (given.some((name) => modes[name] !== modes[given[0]])) {
+  if (given.length > 1) {
     throw new PeerError('BAD_REQUEST', `${given.join(' and ')} exclude each other; give only one`);
   }
   return given.length === 0 ? 'plain' : modes[given[0]];

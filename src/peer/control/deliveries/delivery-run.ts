@@ -7,7 +7,7 @@ import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { lacksOf } from '../../base/lacks.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { ContentOffers, OfferedContent } from '../../sending/content-offers.ts';
-import { type DeliveryMode, isExact } from '../../sending/delivery-mode.ts';
+import { isExact } from '../../sending/delivery-mode.ts';
 import { judged } from '../../sending/judged-report.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
 import { ownCards } from '../../sending/network-cards.ts';
@@ -17,7 +17,7 @@ import { PrivateSender, type PrivateSenderOptions } from '../../sending/private/
 import type { Recipients } from '../../sending/recipients.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
 import { sentAs } from '../../sending/targets.ts';
-import { asUpdate, type RequestKind } from '../../sending/update-proof.ts';
+import { needsProof, withProof } from '../../sending/update-proof.ts';
 import { offeredVersion, signerOf } from './delivered-version.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { OtherFolders } from './other-folders.ts';
@@ -32,8 +32,6 @@ export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<Priv
   /** Its files must be open. */
   readonly content: PeerContent;
 }
-
-const REQUESTS: Partial<Record<DeliveryMode, RequestKind>> = { plain: 'retry', 'keep-edits': 'correction' };
 
 export function startRun(offers: ContentOffers, options: RunOptions): void {
   const { peer, key, record, content, confirm, recipients, isResumed } = options;
@@ -53,33 +51,20 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     const target = (machine && recipients.targetsOf(machine).find(isCalled)) ?? record.to.find(isCalled);
     return terms.find(({ targets }) => targets.has(target!)) ?? terms[0];
   };
-  const termsAt = (calledAs: string, at: PeerEndpoint) => {
-    const machine = offers.table.withPeerAt(at);
-    return termsFor(calledAs, machine).ofChannel(machine);
-  };
-  const hasSeveralModes = orders.length > 1 && orders.some(({ mode }) => mode !== 'plain');
-  const hasSeveralPaths = orders.some(({ entryId }) => entryId !== record.entryId);
+  const termsAt = (calledAs: string, at: PeerEndpoint) => termsFor(calledAs, offers.table.withPeerAt(at)).ofChannel();
   const ofHandOut = handOutFields(options);
   const isLong = hasLongList(content);
   const offered: OfferedContent = {
     ...common,
     files: isFolder ? files.count((index) => files.isStored(index)) : undefined,
     hasLongList: () => isLong,
-    isPartial: record.continues !== undefined || mayLoseWithheld(content, orders),
-    isIndividual: hasSeveralModes || hasSeveralPaths || orders.some(({ signed }) => signed?.heldKeys?.length),
-    complete: (offer, machine) => ({ ...termsFor(offer.to[0], machine).complete(offer, machine), ...ofHandOut }),
-    judge: (report, machine) => termsFor(report.calledAs, machine).judge(report, machine),
+    complete: (offer, machine) => ({ ...termsFor(offer.to[0], machine).complete(offer), ...ofHandOut }),
+    judge: (report, machine) => termsFor(report.calledAs, machine).judge(report),
     answer: (report, machine) => termsFor(report.calledAs, machine).answer(report),
     expect: (receivers) => content.download?.connections.expect(receivers),
   };
   const carrier = content.sent && new PrivateSender({ peer, key, content, to: record.to, confirm, termsFor: termsAt });
   offers.offer(offered, recipients, carrier);
-}
-
-/** Releases up to 0.6.0 would delete their copies of the files that were left out. */
-function mayLoseWithheld({ download, isPrivate, version }: PeerContent, orders: readonly DeliveryOrder[]): boolean {
-  const mayUpdate = orders.some(({ mode }) => mode !== 'plain') || (isPrivate && version?.number !== 1);
-  return mayUpdate && download?.info.withheld !== undefined;
 }
 
 /** Anybody can read or forge a public offer, so it names no hand-out. */
@@ -100,27 +85,23 @@ function termsOf(order: DeliveryOrder, { peer, content, record }: RunOptions) {
   const { mode, signed } = order;
   const { isPrivate } = content;
   const { info } = content.download!;
-  const { isFolder } = info;
   const others = signed && peer.keys && new OtherFolders(peer.keys, signed, isExact(mode), peer.scope);
-  const signatureFor = (machine: KnownMachine | undefined) => {
-    const delivered = others?.versionFor(machine);
-    return { signer: signerOf(peer, content, delivered), version: offeredVersion(peer, content, delivered) };
-  };
+  const signature = () => ({ signer: signerOf(peer, content, signed), version: offeredVersion(peer, content, signed) });
   return {
     targets: new Set(order.to),
-    ofChannel: (machine: KnownMachine | undefined) => ({ mode, ...signatureFor(machine) }),
-    complete(plain: Offer, machine: KnownMachine | undefined): Offer {
+    ofChannel: () => ({ mode, ...signature() }),
+    complete(plain: Offer): Offer {
       const offer = { ...plain, sequence: others?.sequence, continues };
       // A private delivery proves its sender in the channel.
       if (isPrivate) return offer;
-      const { signer, version } = signatureFor(machine);
-      if (mode === 'plain' && !continues) return { ...offer, pathVersion: signer && version };
-      return signer && version ? asUpdate(offer, version, signer, REQUESTS[mode] ?? 'update') : offer;
+      const { signer, version } = signature();
+      if (!signer || !version) return { ...offer, mode };
+      const request = { ...offer, mode, version };
+      return needsProof(request) ? withProof(request, signer) : request;
     },
     answer: async (report: Report) => await others?.answer(report),
-    judge(report: Report, machine: KnownMachine | undefined): Report {
-      const hasEarlier = (others?.versionFor(machine) ?? content).version?.number !== 1;
-      const counted = judged(others?.heard(report, machine) ?? report, { mode, isFolder, isPrivate, hasEarlier });
+    judge(report: Report): Report {
+      const counted = judged(others?.heard(report) ?? report, mode);
       // Files that were left out are no fault of the machine. The command fails for them with CHANGED.
       return report.state === 'done' ? { ...counted, lacks: lacksOf({ info, notCopied: report.lacks }) } : counted;
     },
@@ -144,7 +125,7 @@ function ofLatest({ peer, record, content }: RunOptions): Pick<OfferedContent, '
   return {
     complete(offer) {
       const { download, encodedVersion } = latest();
-      return { ...offer, size: download!.info.size, follow: encodedVersion };
+      return { ...offer, size: download!.info.size, mode: 'follow', version: encodedVersion };
     },
     hasLongList: () => hasLongList(latest()),
   };

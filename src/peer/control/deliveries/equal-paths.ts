@@ -4,13 +4,6 @@
 import { type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import type { OpenDelivery } from './more-targets.ts';
 
-/** Completes a record of an older release, in which all commands are for the entry that stores it. */
-export function withEntryIds(record: DeliveryRecord, entryId: string | undefined): DeliveryRecord {
-  if (record.entryId !== undefined || entryId === undefined) return record;
-  const earlier = record.earlier?.map((order) => ({ entryId, ...order }));
-  return { ...record, entryId, earlier };
-}
-
 /** Returns a record with only some of its commands; undefined if none is left. */
 export function withOrders(
   record: DeliveryRecord,

@@ -1,6 +1,6 @@
 // Counts the machines that have handed in. The grid, the list of answers and `list` all show these counts.
 //
-// A hand-in names its hand-out. A file that names none, such as one from an older release, counts for the last
+// A hand-in names its hand-out. A file that names none, such as one from outside a received item, counts for the last
 // hand-out to a group with its machine. Without such a hand-out, it counts for the labels of that machine.
 
 import { compareNames } from '../../../runtime/text/name-order.ts';

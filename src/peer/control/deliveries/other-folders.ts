@@ -1,16 +1,15 @@
 // What one run does about machines that have its name from another folder of this sender. It proves the keys that they
-// ask about, and so learns which folder it replaces on each. `held-keys.ts` covers the machines that cannot ask.
+// ask about, and so learns which folder it replaces on each.
 
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { DeliveredName } from '../../content/signing/delivered-paths.ts';
+import { continuedBy, type Holder, lineageOf } from '../../content/signing/migrations/lineages.ts';
 import type { PathKeys } from '../../content/signing/path-keys.ts';
 import { MAX_MACHINES } from '../../discovery/machine-ids.ts';
 import { answerTo, askedKeys } from '../../sending/key-question.ts';
-import type { KnownMachine } from '../../sending/machine-table.ts';
 import type { Report } from '../../sending/offer-messages.ts';
 import { type DeliveredVersion, nameOf } from './delivered-version.ts';
-import { keyHeldBy } from './held-keys.ts';
 
 export class OtherFolders {
   readonly #keys: PathKeys;
@@ -21,7 +20,7 @@ export class OtherFolders {
   /** The paths whose files the machines have under the proven keys. */
   readonly #sources = new Map<string, string>();
   /** The machines whose further reports cost no look at the disk. */
-  readonly #noted = new RecentMap<string, true>(MAX_MACHINES);
+  readonly #released = new RecentMap<string, true>(MAX_MACHINES);
 
   constructor(keys: PathKeys, signed: DeliveredVersion, isExact: boolean, scope: Scope) {
     this.#keys = keys;
@@ -33,27 +32,20 @@ export class OtherFolders {
 
   /** See `Offer`. */
   get sequence(): number | undefined {
-    const { sequence, heldKeys = [] } = this.#signed;
-    return this.#isExact || heldKeys.length > 0 ? sequence : undefined;
-  }
-
-  versionFor(machine: KnownMachine | undefined): DeliveredVersion {
-    const isOlder = machine?.contact && !machine.contact.hello.asksAboutKeys;
-    const held = isOlder ? keyHeldBy(machine, this.#signed.heldKeys) : undefined;
-    return held?.version ? { origin: held.origin, version: held.version } : this.#signed;
+    const { sequence, hasLineage } = this.#signed;
+    return this.#isExact || hasLineage ? sequence : undefined;
   }
 
   /** @param report has a question */
   async answer(report: Report): Promise<Uint8Array> {
     const { deliveredPaths, lineages } = this.#keys;
     const { audience } = this.#name;
-    const held = keyHeldBy(holderOf(report), this.#signed.heldKeys);
-    const [noted, former] = await Promise.all([deliveredPaths.keysOf(this.#name), lineages.of(this.#name)]);
-    const lineageOf = new Map(former.map((each) => [this.#keys.publicKeyOf(each.origin, audience), each]));
+    const [noted, stored] = await Promise.all([deliveredPaths.keysOf(this.#name), lineages.of(this.#name)]);
+    const held = lineageOf(holderOf(report), continuedBy(stored, this.#signed.origin, this.#isExact));
+    const origins = new Map(stored.map(({ origin }) => [this.#keys.publicKeyOf(origin, audience), origin]));
     const owned = [];
-    for (const key of askedKeys(report.question!, [...new Set([...noted, ...lineageOf.keys()])])) {
-      const lineage = lineageOf.get(key);
-      const path = lineage?.origin ?? (await deliveredPaths.pathOf(this.#name, key));
+    for (const key of askedKeys(report.question!, [...new Set([...noted, ...origins.keys()])])) {
+      const path = origins.get(key) ?? (await deliveredPaths.pathOf(this.#name, key));
       const isContinued = path === held?.origin;
       if (path === undefined || !(this.#isExact || isContinued)) continue;
       this.#sources.set(key, isContinued ? held!.source : path);
@@ -63,28 +55,23 @@ export class OtherFolders {
   }
 
   /** Takes note of a report, and adds which folder the machine replaces. */
-  heard(report: Report, machine: KnownMachine | undefined): Report {
-    this.#noteHolder(report, machine);
-    const proven = report.replacedKey && this.#sources.get(Buffer.from(report.replacedKey).toString('hex'));
-    const source =
-      report.asksAboutKeys || report.isBeside ? proven : keyHeldBy(holderOf(report), this.#signed.heldKeys)?.source;
+  heard(report: Report): Report {
+    this.#leaveLineage(report);
+    const source = report.replacedKey && this.#sources.get(Buffer.from(report.replacedKey).toString('hex'));
     return source === undefined || source === this.#signed.origin ? report : { ...report, replacedSource: source };
   }
 
-  #noteHolder(report: Report, machine: KnownMachine | undefined): void {
-    const { state, isBeside, isProgressing, asksAboutKeys, replacedKey } = report;
+  /** A machine that has this delivery under its own name has this folder's key too. */
+  #leaveLineage(report: Report): void {
     const holder = holderOf(report);
-    // Release 0.6.0 begins an update only under its own name. Earlier ones may yet save it beside.
-    const hasBegun = this.#isExact && isProgressing && machine?.contact?.hello.version.startsWith('0.6.');
-    const hasName = state === 'done' ? !isBeside : hasBegun;
-    const keepsKey = asksAboutKeys && !replacedKey && keyHeldBy(holder, this.#signed.heldKeys);
-    if (!hasName || keepsKey || this.#noted.has(holder.machine)) return;
-    this.#noted.set(holder.machine, true);
-    const holding = { origin: this.versionFor(machine).origin, source: this.#signed.origin, isExact: this.#isExact };
-    this.#scope.spawn(() => this.#keys.lineages.noteHolder(this.#name, holder, asksAboutKeys ? undefined : holding));
+    // If the files were equal, it has replaced nothing, and still has the key of its lineage.
+    const keepsKey = this.#signed.hasLineage && !report.replacedKey;
+    if (report.state !== 'done' || report.isBeside || keepsKey || this.#released.has(holder.machine)) return;
+    this.#released.set(holder.machine, true);
+    this.#scope.spawn(() => this.#keys.lineages.release(this.#name, holder));
   }
 }
 
-function holderOf({ machine, name }: Report): { machine: string; name: string } {
+function holderOf({ machine, name }: Report): Holder {
   return { machine: Buffer.from(machine).toString('hex'), name };
 }

@@ -1,16 +1,7 @@
 // A command that continues a delivery must mean the same machines, wherever they are now.
 
-import type { StoredPins } from '../../sending/address-pins.ts';
-import { isAddress, pinnedTarget, pinOf } from '../../sending/targets.ts';
+import { isAddress, pinOf } from '../../sending/targets.ts';
 import { type DeliveryRecord, ordersOf } from './delivery-record.ts';
-
-/** Releases up to 0.6.0 stored no pins, but their lines show who has answered at each address. */
-export function pinsOf({ pins, to, machines }: DeliveryRecord): StoredPins {
-  const typed = to.filter((target) => isAddress(target) && !pinOf(target));
-  const answered = (host: string) => machines.filter(({ targets }) => targets.includes(host));
-  const pinsAt = (host: string) => answered(host).map(({ machine }) => pinnedTarget({ host, machine }));
-  return pins ?? Object.fromEntries(typed.map((host) => [host, pinsAt(host)]));
-}
 
 /** Replaces each typed address with its pinned targets, if it has any. Those of a refused one are several logins. */
 function pinnedTargets(to: readonly string[], { pins, refused }: DeliveryRecord): string[] {

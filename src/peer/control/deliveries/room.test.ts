@@ -78,6 +78,5 @@ test('no claimed name leads a file to other machines', () => {
   for (const name of ['ALL', 'lab', 'lab.local', 'pc-9', '10.0.0.7']) {
     assert.equal(targetOf(pc(1, { name })), '10.0.0.1@m1');
     assert.equal(targetOf(off(1, { name })), '10.0.0.1@m1');
-    assert.equal(targetOf(pc(1, { name, contact: undefined })), undefined);
   }
 });

@@ -6,8 +6,9 @@
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import { absentIdOf, type Likeness, pairUp } from '../../discovery/machine-ids.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
+import { upgradeReasonOf } from '../../sending/other-protocol.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
-import { answersTo, isAddress, isAll, type Named, pinnedTarget, sentAs } from '../../sending/targets.ts';
+import { type Named, pinnedTarget } from '../../sending/targets.ts';
 import type { ContentStatus, FollowerStatus, MachineStatus } from '../peer-control.ts';
 import { remarksOn, stateInWords } from './delivery-summary.ts';
 import { countOf } from './hand-in-counts.ts';
@@ -26,6 +27,7 @@ export interface RoomMachine {
   readonly presence: 'present' | 'absent' | 'unknown';
   readonly version?: string | undefined;
   readonly refusal?: string | undefined;
+  readonly upgradeReason?: string | undefined;
   readonly target?: string | undefined;
   readonly recipient?: (MachineStatus & { text: string; remarks: string[] }) | undefined;
   readonly follower?: FollowerStatus | undefined;
@@ -102,7 +104,8 @@ export function roomOf(facts: RoomFacts): RoomMachine[] {
       presence: !known ? 'unknown' : known.isPresent ? 'present' : 'absent',
       version: known?.contact?.hello.version,
       refusal: known?.refusal,
-      target: known && !known.refusal ? targetOf(known, facts.machines) : undefined,
+      upgradeReason: upgradeReasonOf(known),
+      target: known && !known.refusal ? pinnedTarget(known) : undefined,
       recipient: recipient && { ...recipient, text: stateInWords(recipient), remarks: remarksOn(recipient) },
       follower,
       handIn: mark(seat),
@@ -166,14 +169,6 @@ function addSeat(seats: Seat[], { machine, name, host }: Likeness): Seat {
   const seat = { machine, name, host, labels: [] };
   seats.push(seat);
   return seat;
-}
-
-/** Release 0.2.0 answers no calls, so only its name reaches it. That name must mean nobody else. */
-function targetOf(machine: KnownMachine, all: readonly KnownMachine[]): string | undefined {
-  if (machine.contact || !machine.isPresent) return pinnedTarget(machine);
-  const name = sentAs(machine.name);
-  const isUnique = all.filter((each) => answersTo(each, name)).length === 1;
-  return isUnique && !isAll(name) && !isAddress(name) ? name : undefined;
 }
 
 function handInFinder(collections: readonly Collection[]) {

@@ -34,7 +34,7 @@ export async function planToHandIn(
   return { path, to: [pinnedTarget(sender)] };
 }
 
-/** Releases up to 0.7.0 give only a name, which they choose themselves. As a target, it could mean a label or all machines. */
+/** Without `replyTo`, a receipt has only the name that the sender claims. As a target, it could mean a label or all machines. */
 function senderAmong(machines: readonly KnownMachine[], from: string, host: string | undefined): KnownMachine {
   const namesakes = machines.filter(({ name, refusal }) => name === from && !refusal);
   const isThere = (each: KnownMachine) =>

@@ -2,13 +2,14 @@
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
+import { upgradeReasonOf } from '../../sending/other-protocol.ts';
 import { shownTarget } from '../../sending/targets.ts';
 import { byMachine } from '../deliveries/logins.ts';
 
 export interface Addressee {
   readonly name: string;
   /** `unknown`: the name is a target that no known machine answers to. */
-  readonly state: 'present' | 'absent' | 'other-key' | 'unknown';
+  readonly state: 'present' | 'absent' | 'other-key' | 'needs-upgrade' | 'unknown';
 }
 
 export function addresseesOf(to: readonly string[], table: MachineTable): Addressee[] {
@@ -20,7 +21,8 @@ export function addresseesOf(to: readonly string[], table: MachineTable): Addres
   ].sort((a, b) => compareNames(a.name, b.name));
 }
 
-function stateOf({ isPresent, refusal }: KnownMachine): Addressee['state'] {
-  if (refusal !== undefined) return 'other-key';
-  return isPresent ? 'present' : 'absent';
+function stateOf(machine: KnownMachine): Addressee['state'] {
+  if (machine.refusal !== undefined) return 'other-key';
+  if (upgradeReasonOf(machine)) return 'needs-upgrade';
+  return machine.isPresent ? 'present' : 'absent';
 }

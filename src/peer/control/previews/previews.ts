@@ -15,7 +15,7 @@ import { Ticks } from '../../disk/tree/ticks.ts';
 import { pathOfPlace } from '../../disk/work-folders/place.ts';
 import { mayExist } from '../../paths/may-exist.ts';
 import { type PathSurvey, type PathSurveyOptions, sourceDigest } from '../../paths/survey-path.ts';
-import type { DeliveryMode } from '../../sending/delivery-mode.ts';
+import { shownMode } from '../../sending/delivery-mode.ts';
 import { coversTarget, shownTarget } from '../../sending/targets.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
 import { handedOutPatterns } from '../deliveries/handed-out-patterns.ts';
@@ -71,7 +71,7 @@ export interface SendPreview extends PreviewFiles {
   readonly isPublic: boolean;
   readonly isWatched: boolean;
   readonly getsDownloads: boolean;
-  readonly targets: { to: string[]; mode: DeliveryMode }[];
+  readonly targets: { to: string[]; mode: ReturnType<typeof shownMode> }[];
   readonly machines: Addressee[];
   readonly dropped: string[];
   readonly otherTargets: string[];
@@ -256,7 +256,7 @@ export class Previews {
       isPublic,
       isWatched,
       getsDownloads: isFolder && getsDownloads(path, inbox),
-      ...(await this.#audience(orders)),
+      ...(await this.#audience(orders, !plan.isPublic)),
       dropped: added.length + changed.length + removed.length > 0 ? otherTargets : [],
       otherTargets,
       ...(folders && { tree: { id: this.#keepTree(plan, token, all, leaves), folders } }),
@@ -305,7 +305,7 @@ export class Previews {
       isPublic: to === undefined,
       isWatched: false,
       getsDownloads: false,
-      ...(await this.#audience(to ? [{ to, mode: 'plain' }] : [])),
+      ...(await this.#audience(to ? [{ to, mode: 'plain' }] : [], false)),
       dropped: [],
       otherTargets: [],
       tree: { folders: await this.#inTurns(byFolder(leaves)) },
@@ -317,10 +317,10 @@ export class Previews {
     return inSlices(steps, this.#peer.scope.clock);
   }
 
-  async #audience(orders: SendPlan['orders']): Promise<Pick<SendPreview, 'targets' | 'machines'>> {
+  async #audience(orders: SendPlan['orders'], isPrivate: boolean): Promise<Pick<SendPreview, 'targets' | 'machines'>> {
     const to = targetsOf({ orders });
     return {
-      targets: orders.map(({ to, mode }) => ({ to: to.map(shownTarget), mode })),
+      targets: orders.map(({ to, mode }) => ({ to: to.map(shownTarget), mode: shownMode(mode, isPrivate) })),
       machines: to.length > 0 ? addresseesOf(to, await this.#deliveries.searchedTable()) : [],
     };
   }

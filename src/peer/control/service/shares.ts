@@ -48,7 +48,7 @@ export interface TorrentChoices
     >,
     TryOptions,
     Pick<PrivateSenderOptions, 'confirm'>,
-    Pick<SendOptions, 'update' | 'mirror' | 'keepEdits' | 'keepOthers'>,
+    Pick<SendOptions, 'update' | 'keepEdits' | 'keepOthers'>,
     Pick<SharePathOptions, 'checkSource' | 'ticks'> {
   /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */
   readonly areChoicesUnknown?: boolean | undefined;

@@ -1,5 +1,5 @@
 // The data of a question for machines, and of its answer: a port in two bytes, one byte of flags, and IDs of the roster.
-// Releases up to 0.4.0 send and read only the port.
+// A notice of any protocol must be readable, so only the port is required.
 
 import { MAX_NOTICE_BYTES, SENDER_BYTES } from '../../../net/discovery/mdns-notice.ts';
 

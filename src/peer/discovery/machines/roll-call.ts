@@ -30,7 +30,7 @@ export class RollCall {
   readonly #begunAtMs: number;
   /** By ID in the roster. */
   readonly #heard = new RecentMap<string, Presence>(MAX_MACHINES);
-  /** The processes whose hellos name no ID: releases up to 0.4.0, and peers without local discovery. */
+  /** The processes whose hellos name no ID, such as peers without local discovery. */
   readonly #anonymous = new RecentMap<string, true>(MAX_MACHINES);
   /** Those that are waited for, even if another search takes them from the roster. They may only be busy. */
   readonly #expected = new RecentMap<string, true>(MAX_MACHINES);

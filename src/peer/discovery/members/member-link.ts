@@ -4,7 +4,7 @@ import { encodeHandshake, HANDSHAKE_BYTES, mayBeHandshake, readHandshake } from 
 import type { Clock } from '../../../runtime/clock.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
 import { Allowance } from '../local/allowance.ts';
-import { MAX_MESSAGE_BYTES, type MemberMessage, type SwarmFormat } from './member-messages.ts';
+import { type ForeignState, MAX_MESSAGE_BYTES, type MemberMessage, type SwarmFormat } from './member-messages.ts';
 
 /** An idle link gets four bytes this often. */
 export const KEEP_ALIVE_MS = 60_000;
@@ -37,6 +37,8 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
   id: string | undefined;
   /** What it said last; undefined before its first message. */
   state: Message['state'] | undefined;
+  /** Set if the link was closed because the member speaks another protocol. */
+  foreign: ForeignState | undefined;
   /** True if the link was closed from the other side, or broke. */
   hasHungUp = false;
   /** True if we closed it because the member had stopped sending. */
@@ -136,6 +138,11 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
 
   #take(payload: Uint8Array): void {
     const message = payload.length === 0 ? ({} as Message) : this.#owner.format.parse(payload);
+    if (message?.foreign) {
+      this.foreign = message.foreign;
+      this.close('it speaks another protocol');
+      return;
+    }
     this.state = message?.state ?? this.state;
     if (!message || !this.state || !this.#messages.take()) {
       this.close(message && this.state ? 'it sent too many messages' : 'it sent an invalid message');

@@ -23,14 +23,23 @@ export const MAX_INTRODUCED = 4;
 export interface LinkState {
   /** Where it accepts connections. */
   readonly port: number;
-  /** It has no neighbour yet. In its first state, this asks for `members`. Releases up to 0.4.0 never do. */
+  /** It has no neighbour yet. In its first state, this asks for `members`. */
   readonly isAlone?: boolean | undefined;
-  /** Promises a message every few seconds to neighbours that promise the same. Release 0.3.0 never does. */
+  /** Promises a message every few seconds to neighbours that promise the same. */
   readonly beats?: boolean | undefined;
+}
+
+/** All that is read of a member with another protocol. */
+export interface ForeignState {
+  readonly protocol: number;
+  /** True if it says that it is the publisher. */
+  readonly isPublisher: boolean;
 }
 
 export interface MemberMessage<State extends LinkState = LinkState> {
   readonly state?: State | undefined;
+  /** A message with this has nothing else, and ends the link. */
+  readonly foreign?: ForeignState | undefined;
   /** Other members, which the sender introduces. */
   readonly members?: readonly PeerEndpoint[] | undefined;
 }
@@ -44,11 +53,11 @@ export interface SwarmFormat<Message extends MemberMessage> {
   parse(bytes: Uint8Array): Message | undefined;
 }
 
-/** Returns undefined for anything but a dictionary whose key `f` has this number. */
-export function fieldsOf(bytes: Uint8Array, format: number): BencodeDictionary | undefined {
+/** Returns undefined for anything but a dictionary. @param format if given, its key `f` must have this number */
+export function fieldsOf(bytes: Uint8Array, format?: number): BencodeDictionary | undefined {
   try {
     const fields = decodeDictionary(bytes, { maxBytes: MAX_MESSAGE_BYTES, maxDepth: 6 });
-    return fields.get('f') === format ? fields : undefined;
+    return format === undefined || fields.get('f') === format ? fields : undefined;
   } catch (error) {
     if (error instanceof BencodeError) return undefined;
     throw error;

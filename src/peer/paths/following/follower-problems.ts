@@ -1,7 +1,9 @@
 import { join } from 'node:path';
+import { upgradeAdvice } from '../../base/protocol.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { databaseOf } from '../../disk/work-folders/database-files.ts';
 import { isCachePath } from '../../store/stage/program-caches.ts';
+import type { ForeignMember } from '../versions/foreign-members.ts';
 import type { SourceProblem } from './version-source.ts';
 
 /**
@@ -17,7 +19,7 @@ export function problemOfContent(content: PeerContent, hasKey: boolean): SourceP
   if (versionDispute !== undefined) return { code: 'DISPUTED', message: versionDispute };
   if (content.isPrivate) return { code: 'NO_VERSIONS', message: `${name} is private, so it cannot be followed` };
   if (state !== 'seeding' || version) return undefined;
-  const why = 'none of its peers knows a version of it. Its publisher must share it with Swarmkeeper 0.3.0 or later';
+  const why = 'none of its peers knows a version of it. Its publisher must share it with a current Swarmkeeper';
   return { code: 'NO_VERSIONS', message: `${name} is complete, but cannot be followed: ${why}` };
 }
 
@@ -26,6 +28,11 @@ export function problemOfNewest(path: string, newest: number, had: number | unde
   const what = `${path} ${had === undefined ? '' : `has version ${had}, and `}waits for version ${newest}`;
   const message = `${what}: no peer sends all of it. It arrives when its publisher or a complete copy can be reached`;
   return { code: 'INCOMPLETE', message };
+}
+
+export function problemOfPublisher(path: string, { host, protocol }: ForeignMember): SourceProblem {
+  const message = `${path} gets no new versions from its publisher at ${host}: ${upgradeAdvice(protocol)}`;
+  return { code: 'NEEDS_UPGRADE', message };
 }
 
 /** Returns whether a followed download lacks files that an update must restore. */

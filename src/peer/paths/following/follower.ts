@@ -20,7 +20,13 @@ import type { Following } from '../versions/version-network.ts';
 import type { WholeVersion } from '../versions/whole-version.ts';
 import { Fallback, type FallbackParts, isStarved } from './fallback.ts';
 import { type FollowedContent, FollowedFiles, LOOK_MS } from './followed-files.ts';
-import { hasDeletions, problemOfContent, problemOfEdits, problemOfNewest } from './follower-problems.ts';
+import {
+  hasDeletions,
+  problemOfContent,
+  problemOfEdits,
+  problemOfNewest,
+  problemOfPublisher,
+} from './follower-problems.ts';
 import { joinKept, keptList } from './kept-list.ts';
 import { Notifier } from './notifier.ts';
 import {
@@ -120,6 +126,8 @@ export class Follower implements VersionSource {
 
   /** These problems prevent nothing. */
   get lastingProblem(): SourceProblem | undefined {
+    const foreign = this.#swarm?.following.swarm.foreignPublisher;
+    if (foreign) return problemOfPublisher(this.#path?.path ?? this.#content?.name ?? this.#present, foreign);
     return this.#swarm?.conflict ?? (this.#isThere && this.#content ? problemOfEdits(this.#content) : undefined);
   }
 
@@ -336,6 +344,7 @@ export class Follower implements VersionSource {
         if (!this.#heard) this.changed.emit();
       },
       onPublisher: this.wake,
+      onForeignPublisher: () => this.changed.emit(),
       onProblem: (message) => {
         this.#swarm!.conflict = { code: 'CONFLICT', message };
         this.changed.emit();

@@ -4,6 +4,7 @@
 // publisher soon knows who is away.
 
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { withoutZone } from '../../../net/address.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -24,6 +25,7 @@ import {
   type SwarmHost,
   WANTED_NEIGHBOURS,
 } from '../../discovery/members/members.ts';
+import { type ForeignMember, ForeignMembers } from './foreign-members.ts';
 import {
   MAX_BELOW,
   MAX_HOPS,
@@ -40,7 +42,7 @@ export const PUBLISHER_NEIGHBOURS = 4;
 const CROWDED_HOPS = 8;
 /** Changes of the route, and reports, are gathered for this time. Versions never wait. */
 export const GATHER_MS = 100;
-/** A follower repeats its report, because a member of release 0.3.0 on its route gives no other sign of it. */
+/** A follower repeats its report, because a member on its route drops reports if they are too many. */
 export const REPORT_EVERY_MS = 60_000;
 /** Without a route, a member looks for further members after this time. The wait doubles each time. */
 export const FIRST_SEARCH_MS = 1_000;
@@ -58,12 +60,15 @@ export interface KeySwarmEvents {
   changed(): void;
   /** Is called only at the publisher. */
   reported(reports: readonly MachineReport[]): void;
+  /** A member with another protocol has connected. */
+  metForeign(): void;
   /** Asks for the addresses of more members. */
   search(): void;
 }
 
 export class KeySwarm {
   readonly members: Members<SwarmMessage>;
+  readonly foreign: ForeignMembers;
   /** Genuine. Its number never falls. */
   newest: Version;
   /** Another genuine version with the same number. */
@@ -92,12 +97,13 @@ export class KeySwarm {
   constructor(infoHash: Uint8Array, known: Version, host: SwarmHost, events: KeySwarmEvents, parent: Scope) {
     this.#scope = parent.child();
     this.newest = known;
+    this.foreign = new ForeignMembers(parent.clock);
     this.#host = host;
     this.#events = events;
     const listeners: MembersEvents<SwarmMessage> = {
       opened: (member) => this.#tell(member),
       heard: (member, message) => this.#hear(member, message),
-      closed: () => this.#reroute(),
+      closed: (member) => this.#closed(member),
     };
     this.members = new Members(infoHash, VERSIONS_FORMAT, host, listeners, this.#scope);
     this.#beginSearch();
@@ -110,6 +116,11 @@ export class KeySwarm {
   /** Whether this member is the publisher, or has a route to it. */
   get hasPublisher(): boolean {
     return this.#route !== undefined;
+  }
+
+  /** The publisher, if this member has no route because that speaks another protocol. */
+  get foreignPublisher(): ForeignMember | undefined {
+    return this.hasPublisher ? undefined : this.foreign.all.find(({ isPublisher }) => isPublisher);
   }
 
   /** The neighbours that know the newest version, the nearest to the publisher first. */
@@ -145,7 +156,7 @@ export class KeySwarm {
 
   /** Tells the publisher about this member's folder, now and whenever that is needed again. */
   report(report: MachineReport): void {
-    this.#ownReport = { ...report, isTracked: true };
+    this.#ownReport = report;
     this.#sendOwnReport();
   }
 
@@ -197,13 +208,21 @@ export class KeySwarm {
     return verdict === 'newer' || (verdict === 'conflict' && !this.rival);
   }
 
+  #closed(member: Member): void {
+    this.#reroute();
+    if (!member.foreign) return;
+    this.foreign.add({ ...member.foreign, host: withoutZone(member.link.remote.host) });
+    this.#events.metForeign();
+  }
+
   #hear(member: Member, { state, reports = [] }: SwarmMessage): void {
     for (const bytes of [state?.version, state?.rival]) {
       if (!bytes || this.#take(bytes)) continue;
       member.close('it sent a forged version');
       return;
     }
-    const [host] = member.link.remote.host.split('%');
+    const host = withoutZone(member.link.remote.host);
+    if (state) this.foreign.forget(host);
     const allowance = this.#allowances.get(member) ?? new Allowance(REPORTS, this.#scope.clock);
     this.#allowances.set(member, allowance);
     for (const report of reports) {
@@ -270,6 +289,7 @@ export class KeySwarm {
     const reports = [...this.#waiting.values().take(this.#parent ? MAX_REPORTS_IN_MESSAGE : MAX_WAITING_REPORTS)];
     if (reports.length === 0) return;
     for (const { run } of reports) this.#waiting.delete(run);
+    for (const { host } of reports) if (host !== undefined) this.foreign.forget(host);
     if (this.#publisherId) this.#events.reported(reports);
     else this.#parent?.send({ reports });
     if (this.#waiting.size > 0) this.#gather();

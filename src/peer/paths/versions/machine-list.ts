@@ -2,7 +2,6 @@ import type { Clock } from '../../../runtime/clock.ts';
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import { visibleText } from '../../../runtime/text/visible-text.ts';
 import { MachineIds } from '../../discovery/machine-ids.ts';
-import { SILENCE_MS } from '../../discovery/members/member-link.ts';
 import type { MachineReport, MachineState } from './swarm-messages.ts';
 
 /** If there are more, the one that was silent for longest leaves the list. */
@@ -28,7 +27,7 @@ export interface MachineVersion {
   readonly isPresent: boolean;
 }
 
-interface Entry extends Pick<MachineReport, 'run' | 'serial' | 'isTracked'> {
+interface Entry extends Pick<MachineReport, 'run' | 'serial'> {
   machine: MachineVersion;
   heardMs: number;
 }
@@ -55,7 +54,7 @@ export class MachineList {
   }
 
   hear(report: MachineReport): void {
-    const { run, serial, isTracked, name, host = '', number, state, problem, reason } = report;
+    const { run, serial, name, host = '', number, state, problem, reason } = report;
     const id = this.#idOf(report);
     const before = this.#byId.get(id);
     if (before?.run === run && before.serial > serial) return;
@@ -69,7 +68,6 @@ export class MachineList {
       machine: { ...machine, ...trouble, isPresent: state !== 'left' },
       run,
       serial,
-      isTracked,
       heardMs: this.#clock.now(),
     });
     if (this.#byId.size > MAX_LISTED_MACHINES) this.#byId.delete(this.#byId.keys().next().value!);
@@ -82,7 +80,7 @@ export class MachineList {
       const { machine } = entry;
       const isReached = reached?.has(entry.run) === true;
       if (isReached) entry.heardMs = nowMs;
-      const isPresent = machine.state !== 'left' && nowMs - entry.heardMs < (entry.isTracked ? MISSING_MS : SILENCE_MS);
+      const isPresent = machine.state !== 'left' && nowMs - entry.heardMs < MISSING_MS;
       hasChanged ||= isPresent !== machine.isPresent;
       entry.machine = { ...machine, isPresent, ...(isReached && { lastSeenMs: this.#clock.unixMs() }) };
     }

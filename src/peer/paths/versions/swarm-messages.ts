@@ -3,6 +3,7 @@
 import { BencodeDictionary, type BencodeValue, encode } from '../../../bittorrent/bencode.ts';
 import { within } from '../../../bittorrent/extension-protocol.ts';
 import { formatIp, parseIp } from '../../../net/address.ts';
+import { PROTOCOL } from '../../base/protocol.ts';
 import { MAX_VERSION_NUMBER, VERSION_BYTES } from '../../base/versions/version.ts';
 import { shortened } from '../../discovery/local/neighbour-messages.ts';
 import {
@@ -20,8 +21,6 @@ import {
   textOf,
 } from '../../discovery/members/member-messages.ts';
 
-/** Changes only if older members would misread a message. They close the link then. */
-const FORMAT = 1;
 export const MAX_REPORTS_IN_MESSAGE = 64;
 export const MAX_PROBLEM_BYTES = 300;
 /** A longer way to the publisher counts as none. That ends the loops which remain when it leaves. */
@@ -69,15 +68,10 @@ export interface MachineReport {
   readonly number: number;
   readonly state: MachineState;
   readonly problem?: string | undefined;
-  /** The problem in words, if its code is not enough. Members up to release 0.6.0 drop it. */
+  /** The problem in words, if its code is not enough. */
   readonly reason?: string | undefined;
   /** How many members have passed it on. */
   readonly hops: number;
-  /**
-   * True if every member on its way names its `run` in `below`. Those of release 0.3.0 do not, and they drop this
-   * field.
-   */
-  readonly isTracked?: boolean | undefined;
 }
 
 export interface SwarmMessage extends MemberMessage<MemberState> {
@@ -93,7 +87,7 @@ export const VERSIONS_FORMAT: SwarmFormat<SwarmMessage> = {
 /** Shortens names and problems to their limits. */
 export function encodeSwarmMessage({ state, reports, members }: SwarmMessage): Uint8Array {
   return encode({
-    f: FORMAT,
+    f: PROTOCOL,
     s: state && {
       p: state.port,
       v: state.version,
@@ -106,7 +100,7 @@ export function encodeSwarmMessage({ state, reports, members }: SwarmMessage): U
       b: state.below && Buffer.from(state.below.join(''), 'hex'),
     },
     n: encodeMembers(members),
-    m: reports?.map(({ machine, run, serial, name, host, number, state, problem, reason, hops, isTracked }) => ({
+    m: reports?.map(({ machine, run, serial, name, host, number, state, problem, reason, hops }) => ({
       m: Buffer.from(machine, 'hex'),
       r: Buffer.from(run, 'hex'),
       i: serial,
@@ -117,18 +111,22 @@ export function encodeSwarmMessage({ state, reports, members }: SwarmMessage): U
       p: problem && shortened(problem, MAX_PROBLEM_BYTES),
       w: reason && shortened(reason, MAX_PROBLEM_BYTES),
       h: hops,
-      t: isTracked ? 1 : undefined,
     })),
   });
 }
 
 /**
- * Returns undefined for anything but a dictionary of this format. A state or report that is not well-formed is left
- * out.
+ * Returns undefined for anything but a dictionary with a protocol. A state or report that is not well-formed is left
+ * out. The keys `f`, `s` and `s.i` must keep their meaning in every protocol.
  */
 export function parseSwarmMessage(bytes: Uint8Array): SwarmMessage | undefined {
-  const fields = fieldsOf(bytes, FORMAT);
-  if (!fields) return undefined;
+  const fields = fieldsOf(bytes);
+  const protocol = within(fields?.get('f'), 1, Number.MAX_SAFE_INTEGER);
+  if (!fields || protocol === undefined) return undefined;
+  if (protocol !== PROTOCOL) {
+    const state = fields.get('s');
+    return { foreign: { protocol, isPublisher: state instanceof BencodeDictionary && state.get('i') === 1 } };
+  }
   return {
     state: stateOf(fields.get('s')),
     reports: rowsOf(fields.get('m'), MAX_REPORTS_IN_MESSAGE)?.flatMap((row) => reportOf(row) ?? []),
@@ -169,8 +167,7 @@ function reportOf(fields: BencodeValue): MachineReport | undefined {
   const host = address instanceof Uint8Array ? formatIp(address) : undefined;
   const problem = textOf(fields.get('p'), MAX_PROBLEM_BYTES) || undefined;
   const reason = textOf(fields.get('w'), MAX_PROBLEM_BYTES);
-  const isTracked = fields.get('t') === 1;
-  return { machine, run, serial, name, host, number, state, problem, ...(reason && { reason }), hops, isTracked };
+  return { machine, run, serial, name, host, number, state, problem, ...(reason && { reason }), hops };
 }
 
 function idsOf(value: BencodeValue | undefined): string[] | undefined {

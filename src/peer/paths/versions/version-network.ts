@@ -16,6 +16,7 @@ import { ID_BYTES } from '../../discovery/members/member-messages.ts';
 import { MemberSearch, type MemberSources } from '../../discovery/members/member-search.ts';
 import { type SwarmHost, swarmHost } from '../../discovery/members/members.ts';
 import type { KnownPeer } from '../../swarm/connecting/candidates.ts';
+import type { ForeignMember } from './foreign-members.ts';
 import { KeySwarm, type KeySwarmEvents } from './key-swarm.ts';
 import { MachineList, type MachineVersion } from './machine-list.ts';
 import { hiddenOf, type Published, PublishedVersions } from './published-versions.ts';
@@ -73,6 +74,8 @@ export interface KeyFollowOptions {
   readonly onVersion: (news: VersionNews) => void;
   /** Is called each time that the publisher has become reachable. */
   readonly onPublisher?: (() => void) | undefined;
+  /** Is called when `foreignPublisher` has changed. */
+  readonly onForeignPublisher?: (() => void) | undefined;
   /** Is told if there are two different versions with one number. */
   readonly onProblem?: ((message: string) => void) | undefined;
 }
@@ -86,7 +89,7 @@ export interface FollowerReport {
 }
 
 export interface Following {
-  readonly swarm: Readonly<Pick<KeySwarm, 'newest' | 'hasPublisher' | 'members'>>;
+  readonly swarm: Readonly<Pick<KeySwarm, 'newest' | 'hasPublisher' | 'foreignPublisher' | 'members'>>;
   /** Tells the publisher the state of the folder. Without a call, it does not learn of this follower. */
   report(report: FollowerReport): void;
   /** Can be called twice. */
@@ -133,20 +136,31 @@ export class VersionNetwork {
    * Reports each newer version of the same key, until `close`.
    * @throws {RangeError} for the version of a private content
    */
-  follow(have: Version, { peers = [], onVersion, onPublisher, onProblem }: KeyFollowOptions): Following {
+  follow(
+    have: Version,
+    { peers = [], onVersion, onPublisher, onForeignPublisher, onProblem }: KeyFollowOptions,
+  ): Following {
     let told = have;
     let toldRival = 0;
     let hadPublisher = false;
-    const { swarm, leave } = this.#subscribe(have, peers, ({ newest, rival, informed, hasPublisher }) => {
-      if (hasPublisher && !hadPublisher) onPublisher?.();
-      hadPublisher = hasPublisher;
-      const isNewer = succession(told, newest) === 'newer';
-      if (isNewer) told = newest;
-      if (isNewer) onVersion({ version: newest, peers: informed });
-      if (!rival || rival.number <= toldRival) return;
-      toldRival = rival.number;
-      onProblem?.(conflictOf(newest, rival));
-    });
+    let hadForeign = false;
+    const { swarm, leave } = this.#subscribe(
+      have,
+      peers,
+      ({ newest, rival, informed, hasPublisher, foreignPublisher }) => {
+        const hasForeign = foreignPublisher !== undefined;
+        if (hasForeign !== hadForeign) onForeignPublisher?.();
+        hadForeign = hasForeign;
+        if (hasPublisher && !hadPublisher) onPublisher?.();
+        hadPublisher = hasPublisher;
+        const isNewer = succession(told, newest) === 'newer';
+        if (isNewer) told = newest;
+        if (isNewer) onVersion({ version: newest, peers: informed });
+        if (!rival || rival.number <= toldRival) return;
+        toldRival = rival.number;
+        onProblem?.(conflictOf(newest, rival));
+      },
+    );
     const { identity, chosenName, machine: hostName = hostname() } = this.#options;
     // With the key in it, publishers cannot link the ID to that for other folders.
     const machine = hash('sha256', JSON.stringify([have.key, hostName, identity])).slice(0, 2 * ID_BYTES);
@@ -261,7 +275,12 @@ export class VersionNetwork {
     return this.#lists.get(versionSwarmOf(key))?.list.all ?? [];
   }
 
-  /** Calls the listener when `machines` may have changed for a key. @returns a function that removes it */
+  /** Returns the members of a key's swarm that speak another protocol. */
+  foreignMembers(key: string): ForeignMember[] {
+    return this.#joined.get(versionSwarmOf(key))?.swarm.foreign.all ?? [];
+  }
+
+  /** Calls the listener when `machines` or `foreignMembers` may have changed for a key. @returns a function that removes it */
   onMachines(listener: (key: string) => void): () => void {
     return this.#machinesChanged.on(listener);
   }
@@ -332,6 +351,10 @@ export class VersionNetwork {
     const events: KeySwarmEvents = {
       changed: () => this.#changed(id, joined),
       search: () => joined.search.more(),
+      metForeign: () => {
+        joined.followers.emit();
+        this.#machinesChanged.emit(known.key);
+      },
       reported: (reports) => {
         const entry = this.#lists.get(id) ?? { key: known.key, list: new MachineList(this.#scope.clock) };
         this.#lists.set(id, entry);

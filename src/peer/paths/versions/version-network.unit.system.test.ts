@@ -204,16 +204,12 @@ test('the publisher soon knows who is away and who is back, also of followers th
   assert.deepEqual(away(), ['pc-2']);
 });
 
-test('a member that promises no beats, as in release 0.3.0, is not expected to send any', async (t) => {
-  const { swarm, publisher, followers } = await classroom(t, 1);
+test('a member that promises no beats is not expected to send any', async (t) => {
+  const { swarm, followers } = await classroom(t, 1);
   const { member, say } = await stranger(swarm, followers[0]);
   await say(encodeVersion(FIRST));
-  const id = '0'.repeat(16);
-  member.send({ reports: [{ machine: id, run: id, serial: 1, name: 'old', number: 1, state: 'current', hops: 0 }] });
   await swarm.pass(SILENCE_MS - 2_000, 500);
-  assert.deepEqual([member.hasHungUp, listOf(publisher)[0]], [false, 'old 1 current']);
-  await swarm.pass(4_000, 500);
-  assert.equal(listOf(publisher)[0], 'old 1 current, absent');
+  assert.equal(member.hasHungUp, false);
 });
 
 test('a replayed, forged or foreign version changes nothing', async (t) => {

@@ -28,14 +28,8 @@ const MESSAGES = {
     /** The entry of the invitation's `to` that includes this machine. */
     calledAs: field.text(),
     port: field.integer('port', 1, 65_535),
-    /** Missing for release 0.3.0. */
-    takesPass: field.flag(),
-    /** True if it learns of neighbours where it gets its pieces. Missing for releases up to 0.4.0. */
-    findsNeighbours: field.flag(),
-    /** True if it reads `keepsEdits` in an offer. Missing for releases up to 0.4.0. */
-    canKeepEdits: field.flag(),
   },
-  /** What a sender says about itself and its run, before the first offer. Release 0.3.0 does not send it. */
+  /** What a sender says about itself and its run, before the first offer. */
   terms: {
     /** That the sender has the run's pass. A recipient that has it too recognizes the run. */
     proof: NONCE,
@@ -52,18 +46,16 @@ const MESSAGES = {
   /** An `Offer` and a `Report` as in a datagram. */
   offer: { bytes: field.bytes() },
   report: { bytes: field.bytes() },
-  /** The signed version of the content, see `encodeVersion`. */
-  version: { bytes: field.bytes() },
   /** With a proof if the recipient has this run's pass from an earlier channel. */
   accept: { proof: field.optional(NONCE) },
   joined: {},
   refused: {},
   peers: {
     peers: field.list(ENDPOINT, (peers) => peers.slice(0, MAX_PEERS_TOLD)),
-    /** True if these wait for the recipient to connect. Up to release 0.4.0, that holds for the first such message. */
+    /** True if these wait for the recipient to connect. */
     isNewcomer: field.flag(),
   },
-  /** A message of a later release. */
+  /** Any other kind. It is ignored, so that a protocol can gain messages. */
   unknown: {},
 };
 

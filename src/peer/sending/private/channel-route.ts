@@ -13,7 +13,6 @@ import type { Access } from '../../base/encryption/sent-keys.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
 import { parseVersion, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
-import { modeOf } from '../delivery-mode.ts';
 import { cardAt } from '../network-cards.ts';
 import { OfferError } from '../offer-error.ts';
 import {
@@ -30,10 +29,9 @@ import { folderOfSender } from '../sender-folder.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { pinnedTarget } from '../targets.ts';
 import type { Channel } from './channel.ts';
-import { ChannelError, type Terms } from './channel-messages.ts';
-import { proofOfKey } from './proofs.ts';
-import { impliedTerms, type SenderTerms, statedTerms } from './sender-terms.ts';
-import type { SigningSenders } from './signing-senders.ts';
+import { ChannelError } from './channel-messages.ts';
+import { keyOfPass, proofOfKey } from './proofs.ts';
+import { SenderTerms } from './sender-terms.ts';
 
 export interface ChannelRouteOptions {
   /** Outlasts the channels. */
@@ -43,11 +41,17 @@ export interface ChannelRouteOptions {
   readonly key: MemberKey | null;
   /** The default download folder, an absolute path. */
   readonly downloads: string;
-  readonly signingSenders: SigningSenders;
   /** `Receipt.machine`. */
   readonly identity: string;
   /** Receives each offer that arrives in a channel. */
   readonly hear: (offer: Offer, route: OfferRoute) => void;
+}
+
+interface Opening {
+  readonly sender: PeerEndpoint;
+  readonly code: string | undefined;
+  readonly proof: Uint8Array;
+  readonly terms: SenderTerms;
 }
 
 export class ChannelRoute implements OfferRoute {
@@ -63,8 +67,8 @@ export class ChannelRoute implements OfferRoute {
   /** Resolves without it if the sender has refused, or the channel has ended. */
   readonly #secret = Promise.withResolvers<Uint8Array | 'refused' | 'ended'>();
   /** That the sender knows the secret of the content. */
-  #proof: Uint8Array | undefined;
-  #terms: SenderTerms;
+  readonly #proof: Uint8Array;
+  readonly #terms: SenderTerms;
   #sha1: string | undefined;
   /** Anybody who has the content can pass its version on. */
   #version: Version | undefined;
@@ -72,15 +76,26 @@ export class ChannelRoute implements OfferRoute {
   #access: { readonly content: PeerContent; readonly opened: Access } | undefined;
   #hasAsked = false;
   #hasJoined = false;
-  /** True until the sender has named the first recipients. */
-  #isNewcomer = true;
 
-  constructor(channel: Channel, sender: PeerEndpoint, code: string | undefined, options: ChannelRouteOptions) {
+  /** Reads what the sender proves before its first offer. @throws {ChannelError} */
+  static async open(
+    channel: Channel,
+    sender: PeerEndpoint,
+    code: string | undefined,
+    options: ChannelRouteOptions,
+  ): Promise<ChannelRoute> {
+    const { bytes: proof } = await channel.expect('proof');
+    const terms = new SenderTerms(await channel.expect('terms'), channel);
+    return new ChannelRoute(channel, { sender, code, proof, terms }, options);
+  }
+
+  private constructor(channel: Channel, { sender, code, proof, terms }: Opening, options: ChannelRouteOptions) {
     this.#channel = channel;
     this.#sender = sender;
     this.code = code;
+    this.#proof = proof;
+    this.#terms = terms;
     this.#options = options;
-    this.#terms = impliedTerms(options.signingSenders);
   }
 
   get host(): string {
@@ -95,16 +110,13 @@ export class ChannelRoute implements OfferRoute {
   /** @throws {ChannelError} when the channel ends */
   async listen(): Promise<never> {
     try {
-      this.#proof = (await this.#channel.expect('proof')).bytes;
       for (;;) {
         const message = await this.#channel.next();
         if (message.kind === 'offer') this.#offered(decodeMessage(message.bytes));
-        else if (message.kind === 'terms') this.#stated(message);
-        else if (message.kind === 'version') this.#version ??= parseVersion(message.bytes);
         else if (message.kind === 'pass') this.#pass ??= message.bytes;
         else if (message.kind === 'secret') this.#secret.resolve(message.bytes);
         else if (message.kind === 'refused') this.#end('refused');
-        else if (message.kind === 'peers') this.#introduced(message.peers, message.isNewcomer);
+        else if (message.kind === 'peers') this.#introduced(message.peers, message.isNewcomer === true);
       }
     } finally {
       this.#end('ended');
@@ -114,7 +126,7 @@ export class ChannelRoute implements OfferRoute {
 
   /** A sender that knows only the sha1, and not the secret, must not learn that the content is here. */
   maySee({ sent }: PeerContent): boolean {
-    if (!sent || !this.#proof) return false;
+    if (!sent) return false;
     return timingSafeEqual(this.#proof, this.#channel.proofOf(sent.secret));
   }
 
@@ -124,12 +136,12 @@ export class ChannelRoute implements OfferRoute {
   }
 
   arrivalOf(offer: Offer, chosen?: string): Arrival {
-    const { infoHash, name, size, from } = offer;
+    const { infoHash, name, size, from, mode } = offer;
     const folder = chosen ?? join(this.#options.downloads, folderOfSender(from));
     const version = this.#ownVersion;
     const handOut = offer.handOut && Buffer.from(offer.handOut).toString('hex');
     return {
-      mode: modeOf(offer, true),
+      mode,
       isPrivate: true,
       from,
       wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
@@ -140,13 +152,13 @@ export class ChannelRoute implements OfferRoute {
         host: this.host,
         machine: this.#options.identity,
         handOut,
-        keepsEdits: offer.keepsEdits,
+        keepsEdits: mode === 'keep-edits',
         replyTo: this.#replyTo(offer),
       },
       answer: this.#answerIn(offer),
       maySee: (content) => this.maySee(content),
       isInReach: (content) => chosen === undefined || content.folder === chosen,
-      isOriginOf: (content) => content.sent !== undefined && this.#terms.isOriginOf(content, from),
+      isOriginOf: (content) => content.sent !== undefined && this.#terms.hasSigned(content),
     };
   }
 
@@ -201,14 +213,9 @@ export class ChannelRoute implements OfferRoute {
     this.#secret.resolve(why);
   }
 
-  /** The terms cannot change after the first offer. */
-  #stated(terms: Terms): void {
-    if (this.#sha1 === undefined) this.#terms = statedTerms(terms, this.#channel);
-  }
-
   /** Returns the sender's key for the content, if it leads there already. */
   #sharedKey(content: PeerContent): TlsKey | undefined {
-    return this.#options.peer.manager.sentKeys.keysOf(content).find((key) => this.#terms.isKeyOfRun(content, key));
+    return this.#options.peer.manager.sentKeys.keysOf(content).find((key) => this.#terms.isKeyOfRun(key));
   }
 
   #offered(offer: Message | undefined): void {
@@ -217,6 +224,7 @@ export class ChannelRoute implements OfferRoute {
     const isFirst = this.#sha1 === undefined;
     this.#sha1 ??= sha1;
     if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
+    this.#version ??= offer.version && parseVersion(offer.version);
     const content = this.#content;
     // A new run shuts out the recipients of the last one, even before this machine is confirmed.
     if (isFirst && content && this.#terms.hasSigned(content) && !this.#sharedKey(content)) {
@@ -241,9 +249,9 @@ export class ChannelRoute implements OfferRoute {
     const mayChoose = this.#terms.hasSigned(content) || (isSenderAccepted && !isComplete);
     const isShared = this.#sharedKey(content) !== undefined;
     // The sender's user is not asked about a machine that needs nothing.
-    const needsPass = this.#terms.admitsEachRun && !(isComplete && this.awaitsConfirmation);
+    const needsPass = !(isComplete && this.awaitsConfirmation);
     if (needsPass && (mayChoose || isShared)) this.#askForPass();
-    const key = this.#terms.keyOfRun(content, this.#pass);
+    const key = this.#pass && keyOfPass(this.#pass, content.infoHash);
     if (!mayChoose || !key) return isShared;
     this.#access?.opened.release();
     this.#access = { content, opened: this.#options.peer.manager.sentKeys.open(content, key) };
@@ -257,25 +265,16 @@ export class ChannelRoute implements OfferRoute {
     if (content.state !== 'seeding' && content.state !== 'paused') this.#meet(content, [this.#sender]);
     if (this.#hasJoined) return;
     this.#hasJoined = true;
-    if (content.download) this.#joined(content);
+    const tell = () => this.#channel.send({ kind: 'joined' });
+    if (content.download) tell();
     else {
       // Recipients that knew each other earlier would keep asking each other for the torrent, with a TLS handshake each
       // time.
-      this.#channel.scope.defer(content.on(({ type }) => type === 'metainfo' && this.#joined(content)));
+      this.#channel.scope.defer(content.on(({ type }) => type === 'metainfo' && tell()));
     }
   }
 
-  #joined(content: PeerContent): void {
-    const { download, version } = content;
-    this.#channel.send({ kind: 'joined' });
-    if (!download?.info.isFolder || !this.#terms.hasSigned(content)) return;
-    const { scope, signingSenders } = this.#options;
-    // The next delivery tries again. Until then, the folder is as safe as one from release 0.3.0.
-    const failed = (error: unknown) => scope.logger.debug(`cannot remember that a sender signs: ${error}`);
-    scope.spawn(() => signingSenders.add(version!.key).catch(failed));
-  }
-
-  #introduced(peers: readonly PeerEndpoint[], isNewcomer = this.#isNewcomer): void {
+  #introduced(peers: readonly PeerEndpoint[], isNewcomer: boolean): void {
     const { host } = this.#sender;
     // A link-local address is on the link of the sender.
     const zone = host.slice(withoutZone(host).length);
@@ -284,7 +283,6 @@ export class ChannelRoute implements OfferRoute {
       .map((each) => (each.host.startsWith('fe80:') ? { ...each, host: each.host + zone } : each));
     if (!this.#content || !this.#hasJoined) return;
     this.#meet(this.#content, allowed, !isNewcomer);
-    this.#isNewcomer = false;
   }
 
   /** @param isDialing see `KnownPeer` */

@@ -12,8 +12,6 @@ import type { SendOptions } from '../../control/peer-control.ts';
 import { Room } from '../../control/testing/room.ts';
 import { folderOfSender } from '../sender-folder.ts';
 import { acceptNext, rowOf } from '../testing/offer-steps.ts';
-import { Channel } from './channel.ts';
-import type { ChannelMessage } from './channel-messages.ts';
 
 async function office(t: TestContext, key: MemberKey | null) {
   const room = new Room(t);
@@ -32,11 +30,11 @@ async function office(t: TestContext, key: MemberKey | null) {
 }
 
 describe('A folder that is sent again', { concurrency: true }, () => {
-  test('keeps what it replaces unless it is a mirror, and both sides know', async (t) => {
+  test('keeps what it replaces unless it is an update, and both sides know', async (t) => {
     const { anna, send, inAnnas, live, visible } = await office(t, null);
-    const deliver = async (file: string, mirror: boolean) => {
-      const sent = await send(file, 'anna', { mirror });
-      assert.equal((await waitFor('the offer', () => anna.service.offers[0])).isMirror, mirror || undefined);
+    const deliver = async (file: string, update: boolean) => {
+      const sent = await send(file, 'anna', { update });
+      assert.equal((await waitFor('the offer', () => anna.service.offers[0])).isMirror, update || undefined);
       await acceptNext(anna);
       const { replaced } = await rowOf(sent, 'anna', 'done');
       assert.deepEqual(live(), [file]);
@@ -50,11 +48,11 @@ describe('A folder that is sent again', { concurrency: true }, () => {
     assert.deepEqual([visible('monday').length, visible('tuesday')], [1, []]);
   });
 
-  test('keeps it also if an interrupted mirror had begun the update', async (t) => {
+  test('keeps it also if an interrupted --update had begun', async (t) => {
     const { scanner, anna, send, live, visible } = await office(t, generateMemberKey());
     await rowOf(await send('monday', 'anna'), 'anna', 'done');
     scanner.peer.manager.setRates({ upload: 20_000 });
-    const { sha1 } = await send('tuesday', 'anna', { mirror: true });
+    const { sha1 } = await send('tuesday', 'anna', { update: true });
     const mirrored = await waitFor('the update', () => anna.peer.contents.get(sha1)?.download);
     const again = await scanner.control.offer(sha1, ['anna']);
     await waitFor('its end', () => mirrored.isClosed);
@@ -73,18 +71,12 @@ describe('A folder that is sent again', { concurrency: true }, () => {
   });
 });
 
-test('a recipient cannot update a folder by posing as release 0.3.0', async (t) => {
+test('a recipient cannot update a folder by passing a later version on', async (t) => {
   const { ben, send, live } = await office(t, generateMemberKey());
   await rowOf(await send('monday', 'anna'), 'anna', 'done');
   const later = await send('tuesday', 'ben');
   await rowOf(later, 'ben', 'done');
-  // Both ends now speak as that release did.
-  const { send: sendMessage } = Channel.prototype;
-  t.mock.method(Channel.prototype, 'send', function (this: Channel, message: ChannelMessage) {
-    if (message.kind === 'terms') return;
-    sendMessage.call(this, message.kind === 'hello' ? { ...message, takesPass: false } : message);
-  });
-  const passedOn = await ben.control.offer(later.sha1, ['anna'], { mirror: true });
+  const passedOn = await ben.control.offer(later.sha1, ['anna'], { update: true });
   assert.match(String((await rowOf(passedOn, 'anna', 'paused')).reason), /only its original sender/);
   assert.deepEqual(live(), ['monday']);
 });

@@ -1,29 +1,29 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
-import { ENOUGH_NEIGHBOURS, FIRST_NEIGHBOURS, WANTED_NEIGHBOURS } from '../../swarm/neighbours/neighbour-graph.ts';
+import { ENOUGH_NEIGHBOURS, FIRST_NEIGHBOURS } from '../../swarm/neighbours/neighbour-graph.ts';
 import { Introductions } from './introductions.ts';
 
 /** Thirty recipients, each with its index as its port. `told` has `isNewcomer` by the port of each neighbour. */
-function crowd(t: TestContext, isOlder: (index: number) => boolean, needsSwarm = () => true) {
+function crowd(t: TestContext, isComplete: (index: number) => boolean, needsSwarm = () => true) {
   const introductions = new Introductions(needsSwarm, testScope(t).scope.random.next);
   const all = Array.from({ length: 30 }, (_, port) => {
     const told = new Map<number, boolean>();
     const send = ({ peers, isNewcomer }) => {
       for (const peer of peers) told.set(peer.port, isNewcomer);
     };
-    const about = { takesPass: true, findsNeighbours: !isOlder(port), report: undefined };
-    return { told, channel: { send }, endpoint: { host: '192.0.2.1', port }, ...about };
+    const report = isComplete(port) ? { state: 'done' } : undefined;
+    return { told, channel: { send }, endpoint: { host: '192.0.2.1', port }, report };
   });
   for (const recipient of all) introductions.join(recipient);
   return { introductions, all };
 }
 
-test('older recipients meet once a swarm is needed, and one of each pair connects', (t) => {
+test('complete recipients meet the others once a swarm is needed, and one of each pair connects', (t) => {
   let needsSwarm = false;
   const { introductions, all } = crowd(
     t,
-    () => true,
+    (index) => index % 2 === 0,
     () => needsSwarm,
   );
   introductions.repeat();
@@ -31,20 +31,17 @@ test('older recipients meet once a swarm is needed, and one of each pair connect
   needsSwarm = true;
   introductions.update();
   for (const { told, endpoint } of all) {
-    assert.ok(told.size >= FIRST_NEIGHBOURS && told.size <= ENOUGH_NEIGHBOURS);
+    assert.ok(told.size > 0 && told.size <= ENOUGH_NEIGHBOURS);
     for (const [other, connects] of told) assert.equal(all[other].told.get(endpoint.port), !connects);
   }
 });
 
-test('one older recipient gets a few newer neighbours, and others when these leave', (t) => {
-  const { introductions, all } = crowd(t, (index) => index === 0);
-  const [older, ...newer] = all;
-  const first = [...older.told.keys()];
+test('one complete recipient gets a few neighbours', (t) => {
+  const { all } = crowd(t, (index) => index === 0);
+  const [complete, ...others] = all;
+  const first = [...complete.told.keys()];
   assert.ok(first.length >= FIRST_NEIGHBOURS && first.length <= ENOUGH_NEIGHBOURS);
-  assert.deepEqual(new Set(newer.flatMap(({ told }) => [...told.keys()])), new Set([0]));
-  for (const port of first) introductions.leave(all[port]);
-  introductions.repeat();
-  assert.equal(older.told.size, first.length + WANTED_NEIGHBOURS);
+  assert.deepEqual(new Set(others.flatMap(({ told }) => [...told.keys()])), new Set([0]));
 });
 
 test('a few complete recipients help one that is behind', (t) => {

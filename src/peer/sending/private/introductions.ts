@@ -8,16 +8,12 @@ export interface Joined {
   readonly channel: Pick<Channel, 'send'>;
   /** Where its peer listens. */
   readonly endpoint: PeerEndpoint;
-  /** False for release 0.3.0, which knows only the secret of the content as a key. */
-  readonly takesPass: boolean;
-  /** False for releases up to 0.4.0. */
-  readonly findsNeighbours: boolean;
   readonly report: Pick<Report, 'state'> | undefined;
 }
 
 /**
- * Most recipients meet each other through their connections to the sender. This introduces the others, once the sender
- * cannot serve everybody quickly: those of older releases, and complete ones, which have no such connection.
+ * Most recipients meet each other through their connections to the sender. Complete ones have no such connection, so
+ * this introduces them, once the sender cannot serve everybody quickly.
  */
 export class Introductions {
   readonly #needsSwarm: () => boolean;
@@ -66,8 +62,8 @@ export class Introductions {
   /** @returns its new neighbours */
   #link(recipient: Joined): Joined[] {
     const graph = this.#graph;
-    const needsMore = (other: Joined) => isLeftOut(other) && graph.degreeOf(other) < WANTED_NEIGHBOURS;
-    const suits = (other: Joined) => canExchange(recipient, other) && (isLeftOut(recipient) || needsMore(other));
+    const needsMore = (other: Joined) => isComplete(other) && graph.degreeOf(other) < WANTED_NEIGHBOURS;
+    const suits = (other: Joined) => canExchange(recipient, other) && (isComplete(recipient) || needsMore(other));
     return graph.link(recipient, this.#introduced.values().filter(suits), FIRST_NEIGHBOURS - graph.degreeOf(recipient));
   }
 }
@@ -76,12 +72,8 @@ function isComplete({ report }: Joined): boolean {
   return report?.state === 'done';
 }
 
-function isLeftOut(recipient: Joined): boolean {
-  return !recipient.findsNeighbours || isComplete(recipient);
-}
-
 function canExchange(one: Joined, other: Joined): boolean {
-  return one.takesPass === other.takesPass && !(isComplete(one) && isComplete(other));
+  return !(isComplete(one) && isComplete(other));
 }
 
 function introduce({ channel }: Joined, others: readonly Joined[], isNewcomer: boolean): void {

@@ -5,7 +5,7 @@ import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { PeerTransportError } from '../../base/transport/peer-transport.ts';
 import { Allowance } from '../../discovery/local/allowance.ts';
-import type { Offer } from '../offer-messages.ts';
+import { encodeMessage, type Offer, type Refusal } from '../offer-messages.ts';
 import { Channel, channelKey } from './channel.ts';
 import { ChannelRoute, type ChannelRouteOptions } from './channel-route.ts';
 import { PAIRINGS, pairAsRecipient } from './short-code.ts';
@@ -14,6 +14,8 @@ import { PAIRINGS, pairAsRecipient } from './short-code.ts';
 const MAX_FOLLOWED = boundByDescriptors(1_000, 1 / 4);
 /** The sender repeats its offer every second. After a silence, its next invitation opens a new channel. */
 const SILENCE_MS = 10_000;
+
+type Invitation = Pick<Offer, 'infoHash' | 'port'>;
 
 /**
  * Follows the invitations that name this machine: opens a channel to each sender, and passes on the offers that arrive
@@ -42,7 +44,8 @@ export class PrivateReceiver {
     return this.#answered.has(formatInfoHash(invitation.infoHash));
   }
 
-  invited(invitation: Offer, host: string, calledAs: string): void {
+  /** @param refusal if given, it is the reply to every offer in the channel */
+  invited(invitation: Invitation, host: string, calledAs: string, refusal?: Refusal): void {
     const id = formatInfoHash(invitation.infoHash);
     const sender = { host, port: invitation.port };
     const attempt = `${id} ${formatEndpoint(sender)}`;
@@ -51,7 +54,7 @@ export class PrivateReceiver {
     scope.spawn(async () => {
       this.#tried.add(attempt);
       this.#followed.enter(scope, host);
-      await this.#follow(invitation, sender, calledAs, scope);
+      await this.#follow(invitation, sender, calledAs, refusal, scope);
       void scope.close();
     });
     scope.defer(() => {
@@ -60,7 +63,13 @@ export class PrivateReceiver {
     });
   }
 
-  async #follow({ infoHash }: Offer, sender: PeerEndpoint, calledAs: string, scope: Scope): Promise<void> {
+  async #follow(
+    { infoHash }: Invitation,
+    sender: PeerEndpoint,
+    calledAs: string,
+    refusal: Refusal | undefined,
+    scope: Scope,
+  ): Promise<void> {
     const { peer, key } = this.#options;
     const { signal } = scope;
     peer.discovery.neighbours?.admit(sender);
@@ -76,16 +85,19 @@ export class PrivateReceiver {
     const channel = new Channel(link, SILENCE_MS, scope);
     await channel.talk(async () => {
       if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
-      channel.send({
-        kind: 'hello',
-        calledAs,
-        port: peer.port,
-        takesPass: true,
-        findsNeighbours: true,
-        canKeepEdits: true,
-      });
+      channel.send({ kind: 'hello', calledAs, port: peer.port });
       const code = key === null ? await pairAsRecipient(channel) : undefined;
-      await new ChannelRoute(channel, sender, code, this.#options).listen();
+      if (refusal) return await refuseOffers(channel, refusal);
+      const route = await ChannelRoute.open(channel, sender, code, this.#options);
+      await route.listen();
     });
+  }
+}
+
+/** @throws {ChannelError} when the channel ends */
+async function refuseOffers(channel: Channel, refusal: Refusal): Promise<never> {
+  for (;;) {
+    const { kind } = await channel.next();
+    if (kind === 'offer') channel.send({ kind: 'report', bytes: encodeMessage(refusal) });
   }
 }

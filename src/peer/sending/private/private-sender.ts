@@ -20,7 +20,7 @@ import { sentAs } from '../targets.ts';
 import { Channel, channelKey } from './channel.ts';
 import { NONCE_BYTES } from './channel-messages.ts';
 import { Introductions, type Joined } from './introductions.ts';
-import { keyOfPass, keyOfSecret, proofOfKey, provesKey, signChannel } from './proofs.ts';
+import { keyOfPass, proofOfKey, provesKey, signChannel } from './proofs.ts';
 import { PAIRINGS, pairAsSender } from './short-code.ts';
 
 /** Channels for one content. One more closes the oldest of the address that has the most. */
@@ -64,7 +64,6 @@ interface Guest extends Joined, Terms {
   readonly channel: Channel;
   readonly calledAs: string;
   readonly code: string | undefined;
-  readonly canKeepEdits: boolean;
   /** Its latest one. */
   report: Report | undefined;
   /** What the sender's user has said about its code. */
@@ -98,7 +97,6 @@ export class PrivateSender {
   /** New for each run, so that nothing that a machine has learned in an earlier one gets it a byte. */
   readonly #pass: Uint8Array;
   readonly #key: TlsKey;
-  readonly #keyOfSecret: TlsKey;
   readonly #access: Access;
   #offerFor: ((calledAs: string, peer: PeerEndpoint) => Offer) | undefined;
 
@@ -112,7 +110,6 @@ export class PrivateSender {
     this.id = scope.random.bytes(INFO_HASH_BYTES);
     this.#pass = scope.random.bytes(NONCE_BYTES);
     this.#key = keyOfPass(this.#pass, options.content.infoHash);
-    this.#keyOfSecret = keyOfSecret(options.content.sent!.secret);
     this.#access = options.peer.manager.sentKeys.open(options.content, this.#key);
     const stopListening = options.peer.manager.pskTls.listen(channelKey(options.key, this.id), (link) => {
       const channel = new Channel(link, SILENCE_MS, scope);
@@ -149,18 +146,12 @@ export class PrivateSender {
 
   async #greet(channel: Channel): Promise<void> {
     const { key, to, content, confirm, termsFor } = this.#options;
-    const {
-      calledAs,
-      port,
-      takesPass = false,
-      findsNeighbours = false,
-      canKeepEdits = false,
-    } = await channel.expect('hello');
+    const { calledAs, port } = await channel.expect('hello');
     if (!to.some((target) => sentAs(target) === calledAs)) return channel.close('the machine was not invited');
     if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
     const code = key === null ? await pairAsSender(channel) : undefined;
     const confirms = confirm !== undefined && code !== undefined;
-    const about = { channel, calledAs, code, endpoint: { host: channel.host, port }, takesPass, findsNeighbours };
+    const about = { channel, calledAs, code, endpoint: { host: channel.host, port } };
     const { mode, version, signer } = termsFor(calledAs, about.endpoint);
     const guest: Guest = {
       ...about,
@@ -168,27 +159,17 @@ export class PrivateSender {
       version,
       signer,
       ...NEWCOMER,
-      canKeepEdits,
       verdict: confirms ? 'unasked' : 'yes',
     };
     this.#guests.add(guest);
     channel.send({ kind: 'proof', bytes: channel.proofOf(content.sent!.secret) });
     const signed = signer && { signature: signChannel(channel, signer) };
     channel.send({ kind: 'terms', proof: proofOfKey(channel, 'sender', this.#key), confirms, ...signed });
-    if (this.#mayUpdate(guest)) this.#sendVersion(guest);
     this.#offerTo(guest);
     await this.#serve(guest).finally(() => {
       this.#guests.delete(guest);
       this.#introductions.leave(guest);
     });
-  }
-
-  /**
-   * Release 0.3.0 deletes what an update replaces, and 0.4.0 renames every edited file. Unless the user wants that,
-   * they learn the version only when they have chosen another place.
-   */
-  #mayUpdate({ takesPass, canKeepEdits, mode }: Guest): boolean {
-    return mode === 'keep-edits' ? canKeepEdits : takesPass || mode === 'mirror';
   }
 
   async #serve(guest: Guest): Promise<never> {
@@ -207,7 +188,6 @@ export class PrivateSender {
         this.#admit(guest);
       } else if (message.kind === 'joined' && !guest.hasJoined) {
         guest.hasJoined = true;
-        if (!this.#mayUpdate(guest)) this.#sendVersion(guest);
         this.#introduceNew(guest);
       }
     }
@@ -217,31 +197,12 @@ export class PrivateSender {
     guest.report = report;
     // Both users have the code on their screens now.
     if (report.state === 'asked') this.#confirm(guest);
-    else if (!guest.takesPass && report.state !== 'declined') {
-      // That release does not accept again what it has begun.
-      guest.hasAccepted = true;
-    }
-    const shown = { ...report, ...this.#remarkOn(guest, report) };
+    const shown = { ...report, ...remarkOn(guest, report) };
     const reply = (offer: Offer) => this.#offerTo(guest, offer);
     if (this.onReport?.(shown, guest.channel.host, guest.code, reply)) guest.isMeant = true;
     if (guest.isMeant) this.#admit(guest);
     else guest.channel.close('the delivery is not for this machine');
     this.#introductions.update();
-  }
-
-  /** Returns what the sender knows better than the machine's report. */
-  #remarkOn(guest: Guest, { state, bytesDone }: Report): Partial<Report> {
-    const { verdict, takesPass } = guest;
-    const { size = 0, download, version } = this.#options.content;
-    if (verdict === 'no') return { state: 'declined', reason: REFUSED };
-    if (state === 'done' && verdict !== 'yes')
-      return verdict === 'asking' ? { state: 'asked', reason: AWAITS_YOU } : { reason: UNCONFIRMED };
-    if (state === 'downloading' && verdict === 'unasked' && !takesPass && bytesDone < size) {
-      return { state: 'paused', reason: NO_CODE };
-    }
-    if (state === 'downloading' && verdict === 'asking') return { reason: AWAITS_YOU };
-    const isChangedFolder = download?.info.isFolder && version !== undefined && version.number > 1;
-    return state === 'done' && isChangedFolder && !this.#mayUpdate(guest) ? { reason: BESIDE } : {};
   }
 
   #confirm(guest: Guest): void {
@@ -263,25 +224,28 @@ export class PrivateSender {
     const { channel } = guest;
     guest.isAdmitted = true;
     this.#scope.logger.debug(`admitted the recipient at ${channel.host}`);
-    if (guest.takesPass) channel.send({ kind: 'pass', bytes: this.#pass });
-    else this.#access.admit(channel.host, this.#keyOfSecret);
+    channel.send({ kind: 'pass', bytes: this.#pass });
     channel.send({ kind: 'secret', bytes: this.#options.content.sent!.secret });
     this.#introduceNew(guest);
   }
 
-  #sendVersion({ channel, version: bytes }: Guest): void {
-    if (bytes) channel.send({ kind: 'version', bytes });
-  }
-
-  #offerTo({ channel, calledAs, endpoint, mode }: Guest, offer = this.#offerFor?.(calledAs, endpoint)): void {
+  #offerTo({ channel, calledAs, endpoint, mode, version }: Guest, offer = this.#offerFor?.(calledAs, endpoint)): void {
     if (!offer) return;
-    const bytes = encodeMessage({ ...offer, isMirror: mode === 'mirror', keepsEdits: mode === 'keep-edits' });
+    const bytes = encodeMessage({ ...offer, mode, version });
     channel.send({ kind: 'offer', bytes });
   }
 
   #introduceNew(guest: Guest): void {
     if (guest.isAdmitted && guest.hasJoined) this.#introductions.join(guest);
   }
+}
+
+/** Returns what the sender knows better than the machine's report. */
+function remarkOn({ verdict }: Guest, { state }: Report): Partial<Report> {
+  if (verdict === 'no') return { state: 'declined', reason: REFUSED };
+  if (state === 'done' && verdict === 'asking') return { state: 'asked', reason: AWAITS_YOU };
+  if (state === 'done' && verdict === 'unasked') return { reason: UNCONFIRMED };
+  return state === 'downloading' && verdict === 'asking' ? { reason: AWAITS_YOU } : {};
 }
 
 const NEWCOMER = {
@@ -295,7 +259,3 @@ const NEWCOMER = {
 const REFUSED = 'you said that it shows another code';
 const AWAITS_YOU = 'you have not confirmed its code yet';
 const UNCONFIRMED = 'it says that it had it before, so no code was confirmed';
-const NO_CODE =
-  'its release shows no code for a download that it has begun; remove that download there, and send again';
-const BESIDE =
-  'its release cannot keep replaced files, so any earlier copy stays beside this one; --update replaces it';

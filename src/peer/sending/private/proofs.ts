@@ -16,11 +16,6 @@ export function keyOfPass(pass: Uint8Array, infoHash: Uint8Array): TlsKey {
   return tlsKey(pass, 'sent pass', infoHash);
 }
 
-/** The key that release 0.3.0 uses in every run. */
-export function keyOfSecret(secret: Uint8Array): TlsKey {
-  return tlsKey(secret, 'sent content');
-}
-
 /** Shows that one has a key. The role keeps the other end from returning the proof as its own. */
 export function proofOfKey(channel: Channel, role: Role, { psk }: TlsKey): Buffer {
   return channel.proofOf(Buffer.concat([Buffer.from(role), psk]));

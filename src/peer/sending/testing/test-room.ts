@@ -18,7 +18,7 @@ export const SENDER = '192.0.2.200';
 export class TestRoom {
   readonly lan: TestNetwork;
   readonly key = generateMemberKey();
-  /** What senders have sent to the group for offers. */
+  /** What senders have sent to the group. */
   readonly toGroup: Uint8Array[] = [];
   /** If true, all machines admit only the unicast that is a reply. */
   hasFirewalls = false;

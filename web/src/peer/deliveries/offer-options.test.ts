@@ -11,7 +11,7 @@ test('by default, only a private content keeps edits', () => {
 });
 
 test('another offer keeps the mode of the delivery', () => {
-  assert.deepEqual(optionsOf({ sentBy: 'me', delivery: { mode: 'mirror' } }), { mirror: true });
+  assert.deepEqual(optionsOf({ sentBy: 'me', delivery: { mode: 'mirror' } }), { update: true });
   assert.deepEqual(optionsOf({ delivery: { mode: 'update' } }), { update: true });
   assert.deepEqual(optionsOf({ delivery: { mode: 'keep-edits' } }), { keepEdits: true });
   assert.deepEqual(optionsOf({ following: { role: 'watch' } }), { follow: true });

@@ -35,7 +35,7 @@ export function followerLook({ state, version, problem }: FollowerView, newest: 
   if (state === 'away') return { label: 'Away', icon: 'leave', tone: 'neutral' };
   if (state === 'paused') return { label: 'Paused', icon: 'pause', tone: 'neutral' };
   if (state === 'updating') return { label: 'Updating', icon: 'download', tone: 'info' };
-  // A follower of release 0.3.0 reports an edit as a failure.
+  // An edit that stops its download is reported as a failure.
   if (problem === 'EDITED' && version === newest) return { label: 'Edited', icon: 'file', tone: 'warning' };
   if (problem === 'REPLACED') return { label: 'Behind by choice', icon: 'clock', tone: 'info' };
   if (state === 'failed' && problem !== 'EDITED') return { label: 'Has a problem', icon: 'error', tone: 'danger' };

@@ -38,7 +38,7 @@ export function SendBackButton({ content }: { content: PeerContentView }) {
   );
 }
 
-/** Releases up to 0.7.0 give only a name, which they choose themselves. As a target, it could mean a label or all machines. */
+/** Without `replyTo`, there is only the name that the sender claims. As a target, it could mean a label or all machines. */
 async function findSender(name: string): Promise<Destination> {
   const { machines } = await getJson<NearbyMachinesView>('/api/v1/machines');
   const [sender, other] = machines.filter((machine) => machine.name === name && machine.accepts);

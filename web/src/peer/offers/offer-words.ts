@@ -14,12 +14,11 @@ const EDITS_STAY = 'Your edits stay, and get another name only if the sender cha
 
 export function effectsOf({ isCorrection, isMirror, isUpdate, keepsEdits, isFollowed }: OfferView): OfferEffect[] {
   if (isFollowed) return isCorrection ? [FOLLOWS, { title: REPLACES, text: EDITS_STAY }] : [FOLLOWS];
-  // After an upgrade, a running peer of release 0.5.0 serves these pages. It does not tell, so any offer may be one.
-  if (isCorrection === false) return [];
+  if (!isCorrection) return [];
   if (keepsEdits) return [{ title: CORRECTS, text: EDITS_STAY }];
   if (isMirror || isUpdate)
     return [{ title: REPLACES, text: 'Your edits get another name, and other replaced files are not kept.' }];
-  return isCorrection ? [{ title: CORRECTS, text: 'Your edits get another name, and replaced files are kept.' }] : [];
+  return [{ title: CORRECTS, text: 'Your edits get another name, and replaced files are kept.' }];
 }
 
 /** The peer refuses the others in bulk. */

@@ -22,13 +22,14 @@ const EFFECTS: Partial<Record<PreviewView['targets'][number]['mode'], string>> =
 const MACHINES: readonly { state: PreviewView['machines'][number]['state']; icon: IconName; label: string }[] = [
   { state: 'other-key', icon: 'lock', label: 'Other key, will get nothing' },
   { state: 'unknown', icon: 'warning', label: 'Not found' },
+  { state: 'needs-upgrade', icon: 'warning', label: 'Needs an upgrade, will get it then' },
   { state: 'absent', icon: 'clock', label: 'Off, will get it later' },
   { state: 'present', icon: 'system', label: 'On now' },
 ];
 
 export function whoCanGet(preview: PreviewView, isLink: boolean): string {
   if (isLink) return 'Anybody with the link can download this, without Swarmkeeper and without encryption.';
-  const count = preview.machines.filter(({ state }) => state === 'present' || state === 'absent').length;
+  const count = preview.machines.filter(({ state }) => state !== 'other-key' && state !== 'unknown').length;
   const recipients = `${recipientsOf(preview)}${count > 1 ? ` (${formatCount(count)} machines)` : ''}`;
   if (!preview.isPublic) return `It goes to ${recipients}, and to nobody else. You cannot take it back.`;
   return preview.targets.length > 0 ? `${whoGets()} It is offered to ${recipients}.` : whoGets();

@@ -25,7 +25,7 @@ interface MachineProps {
 
 export function MachineDialog(props: MachineProps & { content: PeerContentView | undefined; onClose: () => void }) {
   const { machine, look, content, onClose } = props;
-  const { id, host, labels, version, presence, refusal, target, recipient } = machine;
+  const { id, host, labels, version, presence, refusal, upgradeReason, target, recipient } = machine;
   const name = shownName(machine.name);
   const [destination, setDestination] = useState<Destination>();
   if (destination) return <SendDialog destination={destination} onClose={onClose} />;
@@ -62,6 +62,7 @@ export function MachineDialog(props: MachineProps & { content: PeerContentView |
           It gets nothing from this machine until both have <a href="/settings">the same key</a>.
         </p>
       )}
+      {upgradeReason && <p>It gets nothing for now: {withoutCodes(upgradeReason)}.</p>}
       {content && (
         <div class="room-part">
           <h3>

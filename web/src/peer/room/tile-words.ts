@@ -45,6 +45,7 @@ export function handInWords({ state, isUnchanged }: HandIn): { kind: HandInKind;
 }
 
 const OTHER_KEY: Look = { label: 'Other key', icon: 'lock', tone: 'neutral' };
+const NEEDS_UPGRADE: Look = { label: 'Needs an upgrade', icon: 'warning', tone: 'warning' };
 const NEW_LOGIN: Look = { label: 'New login, not sent', icon: 'warning', tone: 'warning' };
 const NEWCOMER: Look = { ...NEW_LOGIN, label: 'New, not sent' };
 const OFF: Look = { label: 'Off', icon: 'power', tone: 'neutral' };
@@ -58,6 +59,7 @@ export function tileLook(machine: RoomMachineView, subject: TileSubject | undefi
     return { ...recipientLook(machine, recipient, subject), hasIt: recipient.state === 'done' };
   }
   if (refusal) return OTHER_KEY;
+  if (machine.upgradeReason) return NEEDS_UPGRADE;
   if (presence === 'absent') return subject ? { ...OFF, label: 'Off, not included' } : OFF;
   if (subject && wasOfferedToOtherLogin(machine)) return NEW_LOGIN;
   if (subject?.to?.some((target) => hasLabel(machine, target))) return NEWCOMER;
@@ -102,6 +104,7 @@ function recipientLook(
     case 'declined':
       return { label: 'Declined', icon: 'cross', tone: 'danger' };
     case 'paused':
+      if (recipient.needsUpgrade) return { ...NEEDS_UPGRADE, tone: 'danger' };
       if (reason === null) return { label: 'Paused', icon: 'pause', tone: 'warning' };
       return { label: capitalized(withoutCodes(reason)), icon: 'error', tone: 'danger' };
     case 'downloading': {

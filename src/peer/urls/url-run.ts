@@ -16,7 +16,7 @@ import { isSameVersion, type PartVersion } from './server/part.ts';
 import { Parts, proxyRouteOfParts } from './server/parts.ts';
 import { versionIn } from './server/range-fit.ts';
 import type { Reply } from './server/reply.ts';
-import { ServerFetch } from './server/server-fetch.ts';
+import { ServerFetch, type ServerFetchOptions } from './server/server-fetch.ts';
 import type { ServerSession } from './server/server-session.ts';
 import { nameAdvice } from './server/suggested-name.ts';
 import { ELSEWHERE, forgetContent, isAt, sha1Of, shareFile } from './shared-file.ts';
@@ -179,7 +179,7 @@ export class UrlRun {
       await parts.load();
       if (!isUnproven || parts.begun.length > 0) begun();
       progress.size = version.size ?? parts.toResume(version)?.version.size;
-      const server = this.#serverFetch(parts, reply, version, folder);
+      const server = this.#serverFetch(parts, folder, { first: reply, version, replacedBytes: replaced?.bytes ?? 0 });
       const obtained = await this.#obtain(server, folder).catch((error) => {
         progress.show('fetching', parts.begun[0]?.bytes ?? 0);
         isWorthKeeping = parts.begun.length > 0 || hasCopy(folder.path);
@@ -200,7 +200,11 @@ export class UrlRun {
     }
   }
 
-  #serverFetch(parts: Parts, first: Reply | undefined, version: PartVersion, folder: UrlWorkFolder): ServerFetch {
+  #serverFetch(
+    parts: Parts,
+    folder: UrlWorkFolder,
+    known: Pick<ServerFetchOptions, 'first' | 'version' | 'replacedBytes'>,
+  ): ServerFetch {
     const { job, request, session, begun } = this.#options;
     const { manager } = this.#parts;
     const progress = this.#progress;
@@ -208,8 +212,7 @@ export class UrlRun {
       session,
       name: job.name,
       sha256: request.sha256,
-      version,
-      first,
+      ...known,
       limiter: manager.downloadLimiter,
       makeRoom: () => deleteCopies(folder.path),
       onReply: (reply) => {

@@ -11,6 +11,7 @@ import { serverMessage } from './server-message.ts';
 
 export const SENDS_PAGE = 'the server sends a web page, perhaps to log in';
 export const SENDS_TEXT = 'the server sends a text in place of the file';
+const CHECK_REQUEST = 'check the URL and the credentials, or give --sha256 to save this reply';
 
 export class NotTheFileError extends UrlError {
   /** What the server sends, as a clause. */
@@ -28,7 +29,11 @@ const PREAMBLE = /^(?:\xef\xbb\xbf|\s|<\?xml[^>]*>|<!--.*?-->)*/s;
 const DOCUMENT = /^<(?:!doctype html|html|head|meta http-equiv)[\s>=]/i;
 /** Files with these names are never text. */
 const BINARY_NAME =
-  /\.(?:bin|iso|img|zip|tar|t?gz|xz|bz2|zst|7z|exe|msi|dmg|deb|rpm|whl|jar|pdf|safetensors|gguf|onnx|pth?|parquet)$/i;
+  /\.(?:bin|iso|img|zip|tar|t?gz|xz|bz2|zst|7z|exe|msi|dmg|deb|rpm|whl|jar|pdf|safetensors|gguf|onnx|pth?|parquet|torrent)$/i;
+const JSON_TYPE = /^application\/(?:[\w.-]+\+)?json\b/i;
+const JSON_NAME = /\.\w*json\w*$/i;
+/** A refusal has one of these types, or none. */
+const MESSAGE_TYPE = /^(?:text\/plain|[^;]*(?:json|xml)|$)/i;
 const BINARY = /[^\t-\r -~\x80-\xff]/;
 
 /**
@@ -44,15 +49,34 @@ export async function requireFile(address: WebAddress, name: string, reply: Repl
     throw new NotTheFileError(address.url, why, `${advice}, or save the reply with --sha256 or --name NAME.html`);
   }
   const binaryName = names.find((each) => BINARY_NAME.test(each));
-  if (binaryName && (await mayBeMessage(binaryName, reply))) await refuseMessage(address, reply);
+  if (!binaryName || !(await mayBeMessage(binaryName, reply))) return;
+  throw new NotTheFileError(address.url, (await messageIn(address, reply)) ?? SENDS_TEXT, CHECK_REQUEST);
 }
 
-/** Returns whether it is a short text that a script has made. Servers state the version of a file that they store. */
+/**
+ * Returns whether a script may have made it in place of the file: a short text, or JSON under another name. Servers state the
+ * version of a file that they store, but some frameworks give an `ETag` to all their JSON.
+ */
 export async function mayBeMessage(name: string, reply: Reply): Promise<boolean> {
   // Some servers state the compression of a file such as `notes.gz` as an encoding.
   if (reply.file.encoding && isCompressedName(name)) return false;
-  const isStored = reply.file.validator !== undefined || reply.headers['last-modified'] !== undefined;
-  return !isStored && !isAttachment(reply) && (await isShortText(reply));
+  if (reply.headers['last-modified'] !== undefined || isAttachment(reply)) return false;
+  if (!JSON_TYPE.test(reply.headers['content-type'] ?? '')) {
+    return reply.file.validator === undefined && (await isShortText(reply));
+  }
+  return JSON_NAME.test(name) ? await isShortText(reply) : isText(await reply.start());
+}
+
+/**
+ * Refuses a short text that would replace a longer file. Call this if `mayBeMessage` is true.
+ * @throws as `requireFile`
+ */
+export async function requireNoLoss(address: WebAddress, reply: Reply, replacedBytes: number): Promise<void> {
+  if (replacedBytes < START_BYTES || !MESSAGE_TYPE.test(reply.headers['content-type'] ?? '')) return;
+  const message = await messageIn(address, reply);
+  if (message === undefined) return;
+  const advice = 'your file is kept. Check the URL and the credentials, or delete the file to save this reply';
+  throw new NotTheFileError(address.url, message, advice);
 }
 
 /**
@@ -75,12 +99,7 @@ export async function requireNoStandIn(address: WebAddress, version: PartVersion
 /** Refuses a short text where a torrent or another binary file belongs. @throws as `requireFile` */
 export async function refuseMessage(address: WebAddress, reply: Reply): Promise<void> {
   const message = await messageIn(address, reply);
-  if (message === undefined) return;
-  throw new NotTheFileError(
-    address.url,
-    message,
-    'check the URL and the credentials, or give --sha256 to save this reply',
-  );
+  if (message !== undefined) throw new NotTheFileError(address.url, message, CHECK_REQUEST);
 }
 
 /**

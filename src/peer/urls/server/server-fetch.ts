@@ -12,6 +12,7 @@ import {
   mayBeMessage,
   NotTheFileError,
   requireFile,
+  requireNoLoss,
   requireNoStandIn,
   SENDS_PAGE,
   SENDS_TEXT,
@@ -31,6 +32,8 @@ export interface ServerFetchOptions {
   readonly session: ServerSession;
   /** That the file gets. */
   readonly name: string;
+  /** The size of the file that has this name now; 0 if there is none. */
+  readonly replacedBytes: number;
   /** The user's digest. */
   readonly sha256: string | undefined;
   /** As far as it is known. */
@@ -194,7 +197,7 @@ export class ServerFetch {
 
   /** @returns undefined if the server should be asked for another form of the file */
   async #begin(reply: Reply, version: PartVersion): Promise<Part | undefined> {
-    const { session, name, sha256 } = this.#options;
+    const { session, name, sha256, replacedBytes } = this.#options;
     const { address, options } = session;
     if (version.sha256 === undefined) {
       // A login may have expired since the first reply.
@@ -204,7 +207,8 @@ export class ServerFetch {
         throw new WebError('NO_FILE', 'it sends only parts, and nothing shows that they fit together; give --sha256');
       }
       if (await mayBeMessage(name, reply)) {
-        options.progress.note('the server sends only a short text, so check that it is no error message');
+        await requireNoLoss(address, reply, replacedBytes);
+        options.progress.note('the server sends a short text or JSON, so check that it is no error message');
       }
       if (reply.hasNoEnd && version.size === undefined) {
         options.progress.note('the server states no length, so a cut would go unnoticed; give --sha256 to be sure');

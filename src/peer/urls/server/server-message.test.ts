@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { TestSite } from '../testing/test-site.ts';
 import { UrlUser } from '../testing/url-user.ts';
 
 const STORED = { etag: '"1"' };
+const TAGGED_JSON = { 'content-type': 'application/json; charset=utf-8', etag: '"1"' };
+const LONG_JSON = JSON.stringify({ error: 'Invalid passkey', trace: 'x'.repeat(900) });
 const PAGE = { 'content-type': 'text/html' };
 
 test('a message in place of a file is shown, and nothing is saved', async (t) => {
@@ -20,6 +22,8 @@ test('a message in place of a file is shown, and nothing is saved', async (t) =>
     ['model.bin', '{\n  "code": 401\n}', 'says "{ "code": 401 }"', { etag: 'W/"1"' }],
     ['model.bin', gzipSync('Try again later'), 'says "Try again later"', { 'content-encoding': 'gzip' }],
     ['model.bin', '', 'sends an empty reply'],
+    ['model.bin', '{}', 'says "{}"', TAGGED_JSON],
+    ['model.bin', LONG_JSON, 'sends a text in place of the file', TAGGED_JSON],
   ]) {
     Object.assign(site, { bytes: Buffer.from(body), headers });
     await assert.rejects(user.get(site.url(path)), ({ code, message }) => {
@@ -37,6 +41,9 @@ test('a short text of another type is saved, with a warning unless something sho
   for (const [path, body, isDoubtful, headers = {}, options = {}] of [
     ['ip', '203.0.113.7\n', true],
     ['download?passkey=0123', 'Invalid passkey', true],
+    ['download.php', LONG_JSON, true, TAGGED_JSON],
+    ['list.json', LONG_JSON, false, TAGGED_JSON],
+    ['stored.map', LONG_JSON, false, { ...TAGGED_JSON, 'last-modified': new Date(0).toUTCString() }],
     ['VERSION', '1.2.3', false, STORED],
     ['empty.bin', '', false, STORED],
     ['export?id=1', 'a,b', false, { ...PAGE, 'content-disposition': 'attachment' }],
@@ -49,6 +56,33 @@ test('a short text of another type is saved, with a warning unless something sho
     assert.equal(readFileSync(download.path, 'utf8'), body);
     assert.equal(/check that it is no error message/.test(`${download.web.notes}`), isDoubtful, path);
   }
+});
+
+test('a message is never saved under the name of a torrent', async (t) => {
+  const site = await TestSite.start(t, { headers: {} });
+  const user = await UrlUser.open(t);
+  site.bytes = Buffer.from('Invalid passkey');
+  await assert.rejects(user.get(site.url('download.php'), { saveAs: 'film.torrent' }), { code: 'NOT_A_TORRENT' });
+  assert.deepEqual(user.names, []);
+});
+
+test('a short text that may be a message does not replace a longer file', async (t) => {
+  const site = await TestSite.start(t);
+  const user = await UrlUser.open(t);
+  const path = user.path('table.csv');
+  const replaceBy = (body: string, headers: object) => {
+    Object.assign(site, { bytes: Buffer.from(body), headers });
+    return user.get(site.url('table.csv'), { overwrite: true });
+  };
+  const rows = 'a,b\n'.repeat(200);
+  writeFileSync(path, rows);
+  for (const headers of [{}, { 'content-type': 'text/plain' }, TAGGED_JSON]) {
+    await assert.rejects(replaceBy('Invalid passkey', headers), { message: /"Invalid passkey"; your file is kept/ });
+    assert.equal(readFileSync(path, 'utf8'), rows);
+  }
+  await replaceBy('a,b', { 'content-type': 'text/csv' });
+  await replaceBy('c,d', { 'content-type': 'text/plain' });
+  assert.equal(readFileSync(path, 'utf8'), 'c,d');
 });
 
 test('text with the type of a page is refused, unless it gets the name of one', async (t) => {

@@ -1,8 +1,8 @@
 // The usual proxy variables, read as curl reads them. Node's own reading does not tell whether a request uses a proxy,
 // and knows neither `all_proxy` nor networks in `no_proxy`.
 
-import { BlockList, isIP } from 'node:net';
-import { withoutBrackets } from '../address.ts';
+import { parseIp, withoutBrackets } from '../address.ts';
+import { type Network, NetworkSet, parseNetwork } from '../cidr.ts';
 import type { Route } from './http-client.ts';
 import { HttpError } from './http-error.ts';
 
@@ -43,19 +43,14 @@ function parseProxy(text: string): URL | null {
 /** @param entry `*`, a domain, an address or a network; a domain or an IPv4 address may have a port */
 function isExcepted(url: URL, entry: string): boolean {
   const host = withoutBrackets(url.hostname).replace(/\.$/, '');
-  const [network, bits] = withoutBrackets(entry).split('/');
-  if (isIP(network) !== 0) return isWithin(host, network, bits);
+  const network = parseNetwork(withoutBrackets(entry).replace(/\/$/, ''));
+  if (network) return isWithin(host, network);
   const [, domain, port] = /^\*?\.?(.*?)\.?(?::(\d+))?$/.exec(entry)!;
   if (port !== undefined && port !== (url.port || (url.protocol === 'https:' ? '443' : '80'))) return false;
   return entry === '*' || (domain !== '' && (host === domain || host.endsWith(`.${domain}`)));
 }
 
-function isWithin(host: string, network: string, bits: string | undefined): boolean {
-  const family = isIP(network) === 6 ? 'ipv6' : 'ipv4';
-  const longest = family === 'ipv6' ? 128 : 32;
-  const prefix = Number(bits || longest);
-  if (isIP(host) !== isIP(network) || !Number.isInteger(prefix) || prefix < 0 || prefix > longest) return false;
-  const list = new BlockList();
-  list.addSubnet(network, prefix, family);
-  return list.check(host, family);
+function isWithin(host: string, network: Network): boolean {
+  const bytes = parseIp(host);
+  return bytes !== undefined && new NetworkSet([network]).has(bytes, 0, bytes.length);
 }

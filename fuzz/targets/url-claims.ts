@@ -14,14 +14,14 @@ export const urlClaims: Target = {
   name: 'url-claims',
   covers: ['peer/urls/fetch-status.ts'],
   refusals: [],
-  tokens: ['i-1e', 'i3e', 'i4e', 'i9007199254740992e', '1:bl', '1:od', '1:h20:', 'le', 'de'],
+  tokens: ['i-1e', 'i3e', 'i4e', 'i5e', 'i9007199254740992e', '1:bl', '1:od', '1:h20:', 'le', 'de'],
   sample(random) {
     const hex = (length: number) => Buffer.from(exactBytes(random, length)).toString('hex');
     const claim = (): FetchStatus => ({
       id: hex(8),
       name: anyText(random).toWellFormed(),
       beat: random.integer(0, 2 ** 31),
-      phase: random.pick(['waiting', 'fetching', 'copying', 'complete'] as const),
+      phase: random.pick(['waiting', 'fetching', 'copying', 'complete', 'refused'] as const),
       bytes: random.integer(0, 2 * SIZE),
       sha1: random.pick([undefined, hex(20)]),
     });

@@ -18,19 +18,16 @@ import {
   textOf,
 } from '../discovery/members/member-messages.ts';
 
-/** Changes only if older members would misread a message. They close the link then. */
-const FORMAT = 1;
+/** A member with another format closes the link. */
+const FORMAT = 2;
 /** Of `KnownStatuses.best`: the leader, and those that would follow it. */
 export const MAX_PASSED_ON = 3;
 /** Of `KnownStatuses.refused`. */
 export const MAX_REFUSALS_PASSED_ON = 8;
 
-const PHASES = ['waiting', 'fetching', 'copying', 'complete'] as const;
-/**
- * `fetching` is from the server, and `copying` from neighbours. `refused` waits, because the server has failed this
- * machine. It travels as `copying` without a torrent, so release 0.5.0 does not wait for it either.
- */
-export type Phase = (typeof PHASES)[number] | 'refused';
+const PHASES = ['waiting', 'fetching', 'copying', 'complete', 'refused'] as const;
+/** `fetching` is from the server, and `copying` from neighbours. `refused` waits, because the server has failed this machine. */
+export type Phase = (typeof PHASES)[number];
 
 /** What one machine says about its download. */
 export interface FetchStatus {
@@ -51,7 +48,7 @@ export interface KnownStatuses extends LinkState {
   readonly own: FetchStatus;
   /** The best statuses of others that the sender has heard. */
   readonly best: readonly FetchStatus[];
-  /** The latest machines that the server has refused, so that nobody waits for them. Release 0.5.0 ignores them. */
+  /** The latest machines that the server has refused, so that nobody waits for them. */
   readonly refused?: readonly FetchStatus[] | undefined;
 }
 
@@ -82,7 +79,7 @@ function encodeStatus({ id, name, beat, phase, bytes, sha1 }: FetchStatus): Benc
     i: Buffer.from(id, 'hex'),
     n: shortened(name, MAX_NAME_BYTES),
     t: beat,
-    p: PHASES.indexOf(phase === 'refused' ? 'copying' : phase),
+    p: PHASES.indexOf(phase),
     b: bytes,
     h: sha1 && Buffer.from(sha1, 'hex'),
   };
@@ -109,6 +106,6 @@ function statusOf(fields: BencodeValue | undefined): FetchStatus | undefined {
   const bytes = within(fields.get('b'), 0, Number.MAX_SAFE_INTEGER);
   const sha1 = bytesOf(fields.get('h'), INFO_HASH_DIGITS / 2)?.toString('hex');
   if (!id || name === undefined || beat === undefined || !phase || bytes === undefined) return undefined;
-  if (phase === 'copying' && !sha1) return { id, name, beat, phase: 'refused', bytes, sha1 };
-  return phase === 'complete' && !sha1 ? undefined : { id, name, beat, phase, bytes, sha1 };
+  const needsTorrent = phase === 'copying' || phase === 'complete';
+  return needsTorrent && !sha1 ? undefined : { id, name, beat, phase, bytes, sha1 };
 }

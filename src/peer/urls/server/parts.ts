@@ -9,7 +9,7 @@ import { freeBytes } from '../../disk/free-space.ts';
 import { DIRECT } from '../proxy-fallback.ts';
 import { isSameVersion, Part, type PartVersion, savedVersion } from './part.ts';
 
-/** For two versions, and a reply that has proved nothing yet. Release 0.5.0 knows only the first. */
+/** For two versions, and a reply that has proved nothing yet. */
 const SUFFIXES = ['', '-2', '-3'];
 /** A larger reply is no error page. */
 export const LARGEST_PAGE_BYTES = 1 << 20;

@@ -18,9 +18,9 @@ export interface ServerFile {
   /** For `If-Range`. It changes with the file. */
   readonly validator: string | undefined;
   readonly sha256: string | undefined;
-  /** See `parseEncoding`. Release 0.5.0 did not store it. */
+  /** See `parseEncoding`. Unknown until a reply has stated it. */
   readonly encoding?: string | undefined;
-  /** See `WebReply`. Releases up to 0.6.0 did not store it. */
+  /** See `WebReply`. */
   readonly route?: string | undefined;
 }
 

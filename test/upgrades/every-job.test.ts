@@ -3,18 +3,21 @@ import { globSync, readFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { requirePeer } from '../../src/api/peer/client/find-peer.ts';
+import { findPeer } from '../../src/api/peer/client/find-peer.ts';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { oldPeers } from './mixed-peers.ts';
-import { releaseOf } from './releases.ts';
+import { releaseOf, sourceOf } from './releases.ts';
 
 const NOBODY_HAS = '7'.repeat(40);
 const TOKEN = 'Bearer only-for-me';
 
 test('a killed peer of 0.5.0 with every kind of job opens whole, and finishes them', async (t) => {
-  await using peers = await oldPeers(t, releaseOf('0.5.0'));
+  const release = releaseOf('0.5.0');
+  await using peers = await oldPeers(t, release);
+  // A client talks only to a peer of its own release.
+  let { findPeer: connect } = await import(`${await sourceOf(release)}/src/api/peer/client/find-peer.ts`);
   const { stage } = peers;
   const site = await TestSite.start(t, { stops: ['hold'] });
   const folder = stage.path('user-in');
@@ -23,7 +26,7 @@ test('a killed peer of 0.5.0 with every kind of job opens whole, and finishes th
     waitFor(name, () => isDeepStrictEqual(readEntries(`${folder}/${name}`), entriesOf(files)));
   const start = async (machine) => {
     const peer = await peers.peer(machine);
-    const { peer: control } = await requirePeer(stage.path(machine));
+    const { peer: control } = await connect(stage.path(machine));
     t.after(() => control.close());
     return { peer, control };
   };
@@ -74,6 +77,7 @@ test('a killed peer of 0.5.0 with every kind of job opens whole, and finishes th
   first.peer.kill('SIGTERM');
   await first.peer.ended();
   peers.upgrade();
+  connect = findPeer;
   publisher = (await start('publisher')).control;
   ({ peer, control } = await start('user'));
   assert.deepEqual(await shown(), before);

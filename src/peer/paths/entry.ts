@@ -97,7 +97,7 @@ export class Entry implements RecordedEntry, LoopOwner {
     if (!isDeepStrictEqual(before, this.kept)) for (const { sha1 } of this.contents) this.parts.contents.tell(sha1);
   }
 
-  /** Releases up to 0.5.0 stored them only for a followed path. */
+  /** A followed path stores a list of its own, which counts while the entry has none. */
   get #storedKept(): readonly KeptFile[] {
     return this.saved?.kept ?? this.source?.state.kept ?? [];
   }

@@ -62,7 +62,7 @@ export function newestVersion(name: string, range: string): string {
   return versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })).at(-1)!;
 }
 
-/** Reads the output of `npm pack --json` for one package. npm 12 prints an object, and earlier releases print an array. */
+/** Reads the output of `npm pack --json` for one package. npm 12 prints an object, and its earlier versions print an array. */
 export function packedOf(output: string): Packed {
   return Object.values<Packed>(JSON.parse(output))[0];
 }

@@ -1,8 +1,7 @@
 import type { SqliteFormat } from '../../runtime/files/sqlite-file.ts';
+import { BUSY_MS } from '../base/peer-file.ts';
 import { FIRST_TABLES, TABLE_STEPS } from './migrations/table-steps.ts';
 
-/** How long to wait while another process writes to the database. */
-export const BUSY_MS = 5_000;
 /**
  * The files that one row of FILE or MADE is for. Such a row fits into a page of SQLite. The migration has this number
  * too.

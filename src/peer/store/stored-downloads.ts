@@ -4,9 +4,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { closeQuietly } from '../../runtime/files/sqlite-file.ts';
-import { PEER_FILE } from '../base/peer-file.ts';
-import { BUSY_MS } from './database-format.ts';
-import { viewWithOwners } from './migrations/old-tables.ts';
+import { BUSY_MS, PEER_FILE } from '../base/peer-file.ts';
+import { viewWithOwners } from './migrations/owner-views.ts';
 
 export interface StoredDownload {
   readonly sha1: string;

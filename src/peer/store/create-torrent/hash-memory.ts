@@ -16,7 +16,6 @@ import { machineOf } from '../../../runtime/threads/machine.ts';
 
 import type { Source } from '../../disk/tree/source.ts';
 import { decodeRecord, ENDING, encodeRecord } from './hash-record.ts';
-import { FORMER_ENDING, migrateRecord } from './migrations/v3-record.ts';
 import { type Hashed, isSmall } from './torrent-plan.ts';
 
 /** The folder in the folder of the user's peers. All of them use it. */
@@ -68,8 +67,9 @@ export class HashMemory {
     await this.#writes.drained();
     const held = this.#held.get(file);
     if (held) return held.hashed;
-    const failed = ({ message }: Error) => this.#scope.logger.warn(`${path} may be hashed again: ${message}`);
-    await this.#writes.run(() => migrateRecord(file).catch(failed));
+    await this.#migrate(file).catch(({ message }) =>
+      this.#scope.logger.warn(`${path} may be hashed again: ${message}`),
+    );
     return await read(file + ENDING, new Date(this.#unixMs()));
   }
 
@@ -114,8 +114,11 @@ export class HashMemory {
       this.#held.delete(file);
     }
     try {
-      const records = files.flatMap((file) => [file + ENDING, file + FORMER_ENDING]);
-      await this.#writes.run(() => Promise.all(records.map((record) => rm(record, { force: true }))));
+      await this.#writes.run(async () => {
+        const { FORMER_ENDING } = await migrations();
+        const records = files.flatMap((file) => [file + ENDING, file + FORMER_ENDING]);
+        await Promise.all(records.map((record) => rm(record, { force: true })));
+      });
     } catch (error) {
       this.#scope.logger.warn(`cannot delete the stored hashes of ${path}: ${(error as Error).message}`);
     }
@@ -126,13 +129,17 @@ export class HashMemory {
     return `${this.#fileOf(path, 'watched')}${COPIES_ENDING}`;
   }
 
+  async #migrate(file: string): Promise<void> {
+    const { migrateRecord } = await migrations();
+    await this.#writes.run(() => migrateRecord(file));
+  }
+
   async #write(path: string, file: string, hashed: Hashed): Promise<void> {
     await this.#writes.run(async () => {
       if (!this.#hasForgottenUnused) await this.#forgetUnused();
       try {
         makeFolder(this.#folder, PRIVATE_FOLDER);
         await replaceFile(file + ENDING, encodeRecord(hashed), { isSynced: false, hasOtherWriters: true });
-        await rm(file + FORMER_ENDING, { force: true });
       } catch (error) {
         this.#scope.logger.warn(`${path} will be hashed again the next time: ${(error as Error).message}`);
       }
@@ -165,6 +172,11 @@ export class HashMemory {
 /** Returns whether a source is one file that is too small to get a record, so that looking for one is of no use. */
 export function isSmallFile({ files }: Source): boolean {
   return files.table.length === 1 && isSmall(files.table);
+}
+
+/** A peer that shares nothing does not need them. */
+function migrations() {
+  return import('./migrations/v3-record.ts');
 }
 
 async function read(file: string, now: Date): Promise<Hashed | undefined> {

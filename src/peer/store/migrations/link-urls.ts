@@ -10,8 +10,7 @@ interface FormerState {
 
 /** @throws {StorageError} */
 export function moveLinkUrls(entries: EntryTable): void {
-  const rows = entries.having('linkUrls');
-  if (rows.length > 0) entries.rewrite(() => rows.map(withUrlsInJobs));
+  entries.rewrite(() => entries.having('linkUrls').map(withUrlsInJobs));
 }
 
 function withUrlsInJobs(row: EntryRow): EntryRow {

@@ -3,7 +3,8 @@
 import { existsSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { closeQuietly, StorageError } from '../../../runtime/files/sqlite-file.ts';
-import { BUSY_MS, PEER_FORMAT } from '../database-format.ts';
+import { BUSY_MS } from '../../base/peer-file.ts';
+import { PEER_FORMAT } from '../database-format.ts';
 import { TABLE_STEPS } from './table-steps.ts';
 
 const SQLITE_BUSY = 5;
@@ -39,14 +40,6 @@ export async function requireSafeToMigrate(path: string, sleep: (ms: number) => 
     }
     await sleep(LOOK_MS);
   }
-}
-
-/** Lets a read-only connection see CONTENT and MADE with today's column `owner`. Up to release 0.4.0, that was the sha1. */
-export function viewWithOwners(db: DatabaseSync): void {
-  if (db.prepare("SELECT 1 FROM pragma_table_info('CONTENT') WHERE name = 'owner'").get()) return;
-  db.exec(`PRAGMA temp_store = MEMORY;
-    CREATE TEMP VIEW CONTENT AS SELECT sha1 AS owner, * FROM main.CONTENT;
-    CREATE TEMP VIEW MADE AS SELECT sha1 AS owner, * FROM main.MADE;`);
 }
 
 /** Each connection to a database with a WAL keeps a shared lock, even while it is idle. */

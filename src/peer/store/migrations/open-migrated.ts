@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import type { Scope } from '../../../runtime/scope.ts';
 import { PEER_FILE } from '../../base/peer-file.ts';
 import { PeerDatabase } from '../database.ts';
-import { moveLinkUrls } from './link-urls.ts';
 import { requireSafeToMigrate } from './old-tables.ts';
 
 const JOB_FILES = /^(contents\.json|following\.json|updates|followed)$/;
@@ -22,7 +21,7 @@ export async function openMigrated(dataFolder: string, scope: Scope, isTemporary
       (await import('./json-jobs.ts')).importJobs(database, dataFolder);
     }
     if (!database.formerJobs.isEmpty) (await import('./former-jobs.ts')).convertFormerJobs(database);
-    moveLinkUrls(database.entries);
+    if (database.entries.having('linkUrls').length > 0) (await import('./link-urls.ts')).moveLinkUrls(database.entries);
     return database;
   } catch (error) {
     database.close();

@@ -86,7 +86,7 @@ describe('offers', { concurrency: true }, () => {
   }
 });
 
-describe('following', () => {
+describe('following', { concurrency: true }, () => {
   for (const [from, to] of DIRECTIONS) {
     test(`a ${from === 'old' ? 'publisher' : 'follower'} of 0.8.0 is named, and the copy stays until its upgrade`, async (t) => {
       const { peers, stage } = await pair(t);
@@ -98,7 +98,9 @@ describe('following', () => {
         [from]: () => peers.run(from, 'share', stage.path('lesson'), '--watch'),
         [to]: () => peers.run(to, 'get', 'lesson', '--follow', '-o', stage.path('out')),
       };
-      const first = { task: 'one', gone: 'soon' };
+      // Peers of other tests would find equal contents.
+      const first = { task: stage.folder, gone: 'soon' };
+      const second = { task: `later ${stage.folder}` };
       publish(first);
       const publisher = start[from]();
       await publisher.printed('it seeds', ({ event }) => event === 'seeding');
@@ -107,13 +109,13 @@ describe('following', () => {
       await running[to].until('it has the first version', () => has(first));
       await says(running.new, TOO_OLD);
 
-      publish({ task: 'two' });
+      publish(second);
       await publisher.printed('it publishes', ({ version }) => version === 2);
       await stop(running.old);
       assert.ok(has(first));
       peers.upgrade();
       start.old();
-      await waitFor('the second version', () => has({ task: 'two' }));
+      await waitFor('the second version', () => has(second));
     });
   }
 });

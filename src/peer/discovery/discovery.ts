@@ -37,7 +37,7 @@ export class Discovery {
   readonly neighbours: Neighbourhood | undefined;
   readonly trackers: TrackerClient;
   readonly directory: Directory;
-  /** How machines are found, besides the multicast group for offers. */
+  /** How machines are found, besides the multicast group for calls. */
   readonly meetings: readonly Meeting[];
   /** The given transport. Connecting through this one lets the peer explain a firewall. */
   readonly transport: PeerTransport;

@@ -9,7 +9,7 @@ export const MACHINE_PORT = 7070;
 const PORT_DISTANCE = 2;
 const HIGHEST_PORT = 65_535;
 
-/** Returns the group for offers, given that of the tracker: 239.255.77.69:6971 by default. */
+/** Returns the group in which senders call for machines, given that of the tracker: 239.255.77.69:6971 by default. */
 export function offerGroup({ host, port }: PeerEndpoint): PeerEndpoint {
   return { host, port: port + PORT_DISTANCE > HIGHEST_PORT ? port - PORT_DISTANCE : port + PORT_DISTANCE };
 }

@@ -14,7 +14,6 @@ import { Channel, channelKey } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';
 import type { CodeQuestion } from './private-sender.ts';
 import { PrivateSender } from './private-sender.ts';
-import { keyOfSecret } from './proofs.ts';
 import { pairAsRecipient } from './short-code.ts';
 
 const SIZE = 3_000_000;
@@ -35,7 +34,7 @@ async function begunRun(t: TestContext) {
   await waitFor('a part', () => bytesAt(teacher) > 0 && bytesAt(stranger) > 0);
   pupil.peer.manager.setRates({ upload: 1 });
   const content = stranger.peer.contents.get(sha1)!;
-  const learned = [...stranger.peer.manager.sentKeys.keysOf(content), keyOfSecret(content.sent!.secret)];
+  const learned = stranger.peer.manager.sentKeys.keysOf(content);
   const opens = ({ peer }: RoomMachine, key: TlsKey) =>
     stranger.peer.manager.pskTls.connect({ host: HOST, port: peer.port }, key).then(
       (link) => link.close() ?? true,
@@ -133,15 +132,15 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
   sender.onReport = ({ name }) => name === 'guest';
   const token = new Uint8Array(8);
   const about = { infoHash: content.infoHash, run: token, machine: token, challenge: token, calledAs: 'all' };
-  const report = { kind: 'report', ...about, state: 'downloading', bytesDone: 0, bytesPerSecond: 0 };
-  const visit = async (takesPass: boolean, verdict?: boolean, name = 'guest') => {
+  const report = { kind: 'report', ...about, instance: token, port: 1, alsoCalled: [], bytesDone: 0, bytesPerSecond: 0 };
+  const visit = async (verdict?: boolean, name = 'guest', state = 'downloading') => {
     const link = await guests.peer.manager.pskTls.connect(
       { host: HOST, port: pupil.peer.port },
       channelKey(null, sender.id),
     );
     const channel = new Channel(link, 600_000, guests.peer.scope);
     t.after(() => channel.close());
-    channel.send({ kind: 'hello', calledAs: 'all', port: 1, takesPass });
+    channel.send({ kind: 'hello', calledAs: 'all', port: 1 });
     await pairAsRecipient(channel);
     const heard: ChannelMessage[] = [];
     void channel.talk(async () => {
@@ -155,21 +154,14 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
     const { proof } = await waitFor('the terms', () => heard.find((each) => each.kind === 'terms'));
     channel.send({ kind: 'accept', proof });
     await waitFor('the question', () => verdicts.length === 0);
-    channel.send({ kind: 'report', bytes: encodeMessage({ ...report, name }) });
+    channel.send({ kind: 'report', bytes: encodeMessage({ ...report, name, state }) });
     if (name !== 'guest') await waitFor('the end of the channel', () => channel.scope.isClosed);
     else await waitFor('the verdict', () => count(verdict ? 'secret' : 'refused') > 0);
     return count;
   };
-  const outsiders = [];
-  for (const takesPass of [true, false]) {
-    outsiders.push(
-      await visit(takesPass),
-      await visit(takesPass, false),
-      await visit(takesPass, true, 'heir of the address'),
-    );
-    const admitted = [await visit(takesPass, true), await visit(takesPass, true)];
-    await waitFor('the admitted ones know each other', () => admitted.every((count) => count('peers') > 0));
-  }
+  const outsiders = [await visit(), await visit(false), await visit(true, 'heir of the address')];
+  const admitted = [await visit(true, 'guest', 'done'), await visit(true)];
+  await waitFor('the admitted ones know each other', () => admitted.every((count) => count('peers') > 0));
   for (const count of outsiders) assert.deepEqual(['secret', 'pass', 'peers'].map(count), [0, 0, 0]);
 });
 

@@ -41,7 +41,7 @@ const forbid = (from, to) => ({
  */
 const LAYERS = {
   tracker: ['base', 'swarms', 'state', 'answering', 'forwarding', 'front-ends', 'db-manager', 'threads', 'assembly'],
-  'tracker/db-manager': ['sql', 'users', 'tables', 'loading|listing|dumps|backup'],
+  'tracker/db-manager': ['sql', 'users', 'migrations', 'tables', 'loading|listing|dumps|backup'],
   'tracker/threads': ['inspection|https|readers', 'serve'],
   peer: ['base', 'disk', 'store', 'swarm', 'discovery', 'content', 'urls', 'paths', 'sending', 'control'],
   cli: ['terminal', 'options', 'tracker-client|processes', 'instance|peer', 'admin|service'],

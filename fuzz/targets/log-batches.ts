@@ -10,6 +10,7 @@ import {
 } from '../../src/tracker/base/log/operations.ts';
 import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
 import { TrackerState } from '../../src/tracker/state/tracker-state.ts';
+import { writeExpire } from '../../src/tracker/testing/write-old-operations.ts';
 import { anyBytes, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -32,7 +33,7 @@ export const logBatches: Target = {
       random.pick([
         () => writer.peer(random.pick([OP_ANNOUNCE, OP_TOUCH]), flags, hash, 0, address, 0, random.integer(0, 3)),
         () => writer.stop(flags, hash, 0, address, 0),
-        () => writer.expire(flags, hash, 0, address, 0, random.integer(0, 9)),
+        () => writeExpire(writer, hash, address, random.integer(0, 9)),
         () => writer.content(hash, 0, random.integer(-1, 99), anyBytes(random, 255)),
         () => writer.forget(hash, 0),
         () => writer.admissionMode(random.integer(0, 2)),

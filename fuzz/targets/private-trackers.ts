@@ -11,13 +11,14 @@ import { hashPasskey } from '../../src/tracker/answering/users/passkeys.ts';
 import { DEFAULTS } from '../../src/tracker/base/configuration.ts';
 import { newCounters } from '../../src/tracker/base/counters.ts';
 import { BatchError, BatchWriter } from '../../src/tracker/base/log/operations.ts';
-import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from '../../src/tracker/base/log/private-operations.ts';
+import { encodeChange } from '../../src/tracker/base/log/private-operations.ts';
 import { writeDeparture, writeReport } from '../../src/tracker/base/log/reports.ts';
 import { NEW_SITE, NEW_USER, PASSKEY, USER_ID } from '../../src/tracker/base/user-records.ts';
 import { ClientService } from '../../src/tracker/front-ends/client-service.ts';
 import { AppliedIndex } from '../../src/tracker/state/applied-index.ts';
 import { DEFAULT_LIMITS } from '../../src/tracker/swarms/swarm-table.ts';
 import { MemoryUsers, reportOf } from '../../src/tracker/testing/memory-users.ts';
+import { writeLevel3Change, writeLevel3Report } from '../../src/tracker/testing/write-old-operations.ts';
 import { MemorySocket } from '../../test/harness/memory-socket.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
@@ -110,6 +111,7 @@ export const privateRequests: Target = {
 export const privateBatches: Target = {
   name: 'private-batches',
   covers: [
+    'tracker/base/log/old-operations.ts',
     'tracker/base/log/private-operations.ts',
     'tracker/base/log/reports.ts',
     'tracker/db-manager/users/private-writer.ts',
@@ -123,11 +125,10 @@ export const privateBatches: Target = {
     const sha1 = '61'.repeat(20);
     const contents = [{ sha1, uploadFactor: 2, downloadFactor: 0.5, secondHash: '62'.repeat(20), removalReason: null }];
     const totals = [{ user: 'a', sha1, uploaded: 3 }];
-    const change = encodeChange(
-      { site, removeUsers: ['b'], users: [{ id: 'a', ...NEW_USER }], contents, totals, feedId: 'f' },
-      random.pick([KIND_CHANGE, KIND_LEVEL_3_CHANGE] as const),
-    );
-    writer.encoded(change, change.length);
+    const change = { site, removeUsers: ['b'], users: [{ id: 'a', ...NEW_USER }], contents, totals, feedId: 'f' };
+    const encoded = encodeChange(change);
+    if (random.chance(0.5)) writer.encoded(encoded, encoded.length);
+    else writeLevel3Change(writer, change);
     for (let time = random.integer(0, 9); time < 12; time++) {
       const kind = random.pick([{}, { peerId: '' }, { isIpv6: true }, { secondHash: 'b'.repeat(20) }]);
       const report = reportOf({
@@ -138,7 +139,7 @@ export const privateBatches: Target = {
         ...kind,
       });
       if (random.chance(0.2)) writeDeparture(writer, report);
-      else writeReport(writer, report);
+      else (report.peerId === '' ? writeLevel3Report : writeReport)(writer, report);
     }
     return writer.take(0);
   },

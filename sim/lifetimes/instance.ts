@@ -8,7 +8,6 @@ import { RenewalFeed } from '../../src/tracker/answering/renewal-feed.ts';
 import { NO_SHORTAGES, TableRoom } from '../../src/tracker/answering/table-room.ts';
 import { DEFAULTS } from '../../src/tracker/base/configuration.ts';
 import { newCounters } from '../../src/tracker/base/counters.ts';
-import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { MANY_PEERS } from '../../src/tracker/base/sizes.ts';
 import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
 import { TrackerState } from '../../src/tracker/state/tracker-state.ts';
@@ -111,7 +110,6 @@ export class Instance {
 export function newState(monotonic: () => number, isLarge: boolean): TrackerState {
   const table = new (isLarge ? LargeTable : SwarmTable)({ swarms: 64, peers4: 1_024, peers6: 16 });
   const state = new TrackerState(new ClusterClock(monotonic), table);
-  state.featureLevel = NEWEST_LEVEL;
   return state;
 }
 

@@ -13,7 +13,7 @@ function member(address: string, told: Partial<ClientAddresses> = {}, clientPort
 const both = (at: string) => [`udp://${at}/announce`, `http://${at}/announce`];
 const urlsOf = (...members: Parameters<typeof announceUrlsOf>[0]) => announceUrlsOf(members, false).toSorted();
 
-test('each known address counts once, also that of an old release', () => {
+test('each known address counts once, also that of a member whose launch is unknown', () => {
   const old = { address: '2001:db8::1', clientPort: 80, launch: null };
   const unheard = { address: '', clientPort: 0, launch: null };
   const urls = urlsOf(member('10.0.0.1'), member('10.0.0.1'), old, unheard);

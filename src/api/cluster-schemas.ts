@@ -47,7 +47,7 @@ export type CallerReply = z.infer<typeof CallerSchema>;
 const AccessConflictSchema = z.object({
   rule: z.string().meta({
     description:
-      'reading: --viewer or the viewer token differs. admin: the admin token differs. release: these members are too old to share their rules',
+      'reading: --viewer or the viewer token differs. admin: the admin token differs. release: these members support only feature level 5, and share no rules',
   }),
   groups: z.array(z.array(z.string())).meta({ description: 'IDs of members. Those in one group have the same rule' }),
 });
@@ -63,12 +63,10 @@ export const MemberSchema = z
     name: z.string(),
     address: z.string(),
     clientPort: hostPort,
-    memberPort: hostPort
-      .default(0)
-      .meta({ description: 'TCP port for the other members; 0 if it is unknown, or a broker connects them' }),
-    launch: LaunchSchema.nullable()
-      .default(null)
-      .meta({ description: 'How it was last started. Null for releases before 0.6.0' }),
+    memberPort: hostPort.meta({
+      description: 'TCP port for the other members; 0 if it is unknown, or a broker connects them',
+    }),
+    launch: LaunchSchema.nullable().meta({ description: 'How it was last started. Null if that is unknown' }),
     role: RoleSchema.meta({
       description:
         'The master answers clients, slaves can replace it, a candidate is running for master, a learner is still copying the data or waits to replace a voter',
@@ -84,14 +82,13 @@ export const MemberSchema = z
       description: 'True while it is alive, and has lacked a committed entry for five seconds',
     }),
     stateHash: z.string().meta({ description: 'Hash of its data at appliedIndex; empty if unknown' }),
-    // Older instances do not send this field; newer ones may send other kinds of problems.
-    problems: z.array(z.string()).default([]).meta({
+    // Newer instances may send other kinds of problems.
+    problems: z.array(z.string()).meta({
       description:
         'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full, disk-slow, main-thread-hangs, no-room-to-copy, cannot-copy, replaced',
     }),
     supportedLevel: count
       .nullable()
-      .default(null)
       .meta({ description: 'The highest feature level that its program supports; null while unknown' }),
     commit: CommitRuleSchema.optional().meta({
       description: 'Its `--commit`, which applies while it is the master. Missing if it is dead, or etcd keeps the log',
@@ -108,14 +105,13 @@ export const MemberSchema = z
       })
       .optional()
       .meta({
-        description:
-          'With the commit rule `all`: present while this voter keeps failing, also between two failures. Since release 0.8.0',
+        description: 'With the commit rule `all`: present while this voter keeps failing, also between two failures',
       }),
-    connection: z.string().nullable().default(null).meta({
+    connection: z.string().nullable().meta({
       description:
         'How the instance that answered is connected to it: multicast, unicast, broker or etcd; null if it is not, or is the same instance',
     }),
-    roundTripMs: z.number().nonnegative().nullable().default(null).meta({
+    roundTripMs: z.number().nonnegative().nullable().meta({
       description:
         'Round-trip time between the instance that answered and this one, in milliseconds; null while unknown',
     }),
@@ -149,7 +145,7 @@ export const ClusterSchema = z
     master: z.string().nullable().meta({ description: 'Member id of the master; null if there is none' }),
     masterSince: z.number().nullable().meta({
       description:
-        'When the term of this master began, Unix time in milliseconds; null if there is none, or it runs release 0.8.0',
+        'When the term of this master began, Unix time in milliseconds; null if there is none, or it supports only feature level 5',
     }),
     self: z.string().meta({ description: 'Member id of the instance that answered' }),
     commitIndex: count.meta({ description: 'Index of the last log entry known to be stored by a majority' }),
@@ -164,41 +160,35 @@ export const ClusterSchema = z
         isNamed: z.boolean().meta({ description: 'Whether this instance was told to join it' }),
         clusterId: z.string().optional().meta({ description: 'The ID of that cluster, if `relation` is set' }),
         relation: z.enum(['successor', 'predecessor']).optional().meta({
-          description:
-            'Set if `restore` has made that cluster from this one, or this one from that one. Since release 0.8.0',
+          description: 'Set if `restore` has made that cluster from this one, or this one from that one',
         }),
       })
       .nullable()
-      .default(null)
       .meta({ description: 'A member of another cluster with the same name, older or newer; null if there is none' }),
-    joinCommand: z
-      .string()
-      .optional()
-      .meta({ description: 'Command that starts another instance and joins it to the cluster. Since release 0.6.0' }),
-    announceUrls: z.array(z.string()).optional().meta({
+    joinCommand: z.string().meta({ description: 'Command that starts another instance and joins it to the cluster' }),
+    announceUrls: z.array(z.string()).meta({
       description:
-        'URLs of all members, for a torrent that survives the loss of any of them. In a private tracker, PASSKEY stands for a passkey. Since release 0.8.0',
+        'URLs of all members, for a torrent that survives the loss of any of them. In a private tracker, PASSKEY stands for a passkey',
     }),
-    featureLevel: count.default(1).meta({
+    featureLevel: count.meta({
+      description: 'Formats that the members may use: the highest level that all of them support',
+    }),
+    quorum: count.meta({
+      description: 'Number of voters that must be alive so that there can be a master',
+    }),
+    commit: CommitRuleSchema.meta({
       description:
-        'Formats that the members may use: the highest level that all of them support. Release 0.1.0 has level 1',
+        'Whether changes wait for a majority or for all living voters: the rule of the master, or of this instance if there is none',
     }),
-    quorum: count.optional().meta({
-      description: 'Number of voters that must be alive so that there can be a master. Missing in release 0.1.0',
-    }),
-    commit: CommitRuleSchema.optional().meta({
-      description:
-        'Whether changes wait for a majority or for all living voters: the rule of the master, or of this instance if there is none. Since release 0.7.0',
-    }),
-    tooOld: z.array(z.string()).default([]).meta({
+    tooOld: z.array(z.string()).meta({
       description: 'Addresses of instances that cannot join, because their programs do not support the feature level',
     }),
-    awaited: count.default(0).meta({
+    awaited: count.meta({
       description:
         'Number of instances that must still start before they form a cluster with this one; 0 if there is a cluster',
     }),
     accessConflicts: z.array(AccessConflictSchema).optional().meta({
-      description: "Where the members' rules of access differ. Missing in release 0.8.0",
+      description: "Where the members' rules of access differ. Missing if the instance supports only feature level 5",
     }),
     https: HttpsSchema.optional().meta({
       description: 'HTTPS at the instance that answered; missing if it has no certificate',

@@ -37,8 +37,8 @@ export const SampleSchema = z
     http: perSecond('Announces and scrapes answered by HTTP'),
     forwarded: perSecond('Client requests forwarded to the master'),
     dropped: perSecond('Requests dropped because a queue or table was full'),
-    droppedByKernel: perSecond('UDP requests that the kernel dropped before the instance could read them').optional(),
-    httpsRefused: perSecond('HTTPS connections closed unserved, because too many waited for a handshake').optional(),
+    droppedByKernel: perSecond('UDP requests that the kernel dropped before the instance could read them'),
+    httpsRefused: perSecond('HTTPS connections closed unserved, because too many waited for a handshake'),
     p50Ms: milliseconds('Time from a request to its reply, median'),
     p99Ms: milliseconds('The same, 99th percentile'),
     commitP50Ms: milliseconds('Time until a change is durable on a majority and applied, median'),
@@ -50,7 +50,6 @@ export const SampleSchema = z
     cpu: z.number().nonnegative().meta({ description: 'CPU usage of the process; 1 is one full core' }),
     threads: z
       .record(z.string(), z.number().nonnegative())
-      .optional()
       .meta({ description: 'The same for each thread, by its name. Empty on other systems than Linux' }),
     rssBytes: gauge('Resident memory of the process'),
   })

@@ -16,7 +16,7 @@ export type MemberActivity = z.infer<typeof MemberActivitySchema>;
 export const ClusterActivitySchema = z
   .object({
     members: z.array(MemberActivitySchema).meta({
-      description: 'A member is missing if it is dead, did not answer promptly, or runs a release before 0.7.0',
+      description: 'A member is missing if it is dead, or did not answer promptly',
     }),
   })
   .meta({ id: 'ClusterActivity' });

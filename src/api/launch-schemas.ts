@@ -49,7 +49,9 @@ export const LaunchSchema = z
     isWindows: z.boolean(),
     manager: ManagerSchema.nullable().meta({ description: 'What runs the command; null if a user does' }),
     up: UpSchema.nullable().meta({ description: 'Null if the command is `tracker`, and not `up`' }),
-    clients: ClientAddressesSchema.optional().meta({ description: 'Where else clients reach it. Since release 0.8.0' }),
+    clients: ClientAddressesSchema.optional().meta({
+      description: 'Where else clients reach it. A stored launch may lack this',
+    }),
   })
   .meta({ id: 'Launch' });
 export type Launch = z.infer<typeof LaunchSchema>;

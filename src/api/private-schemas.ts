@@ -68,8 +68,6 @@ export const ReasonSchema = text(
   `must be one line of 1 to ${MAX_REASON_LENGTH} characters`,
 );
 
-// The command line and the pages also read the replies of release 0.3.0. So the fields that it lacks are optional.
-
 const FACTORS = {
   uploadFactor: FactorSchema.meta({ description: 'Uploaded bytes are multiplied by this; 2 doubles them' }),
   downloadFactor: FactorSchema.meta({ description: 'Downloaded bytes are multiplied by this; 0 makes them free' }),
@@ -84,10 +82,10 @@ const SITE = {
   clientPrefixes: listOf(ClientPrefixSchema, MAX_CLIENT_PREFIXES).meta({
     description: 'A peer ID must begin with one of these, such as -qB5. Without any, all clients are allowed',
   }),
-  deniedClientPrefixes: listOf(ClientPrefixSchema, MAX_CLIENT_PREFIXES).optional().meta({
+  deniedClientPrefixes: listOf(ClientPrefixSchema, MAX_CLIENT_PREFIXES).meta({
     description: 'A peer ID must not begin with one of these, even if `clientPrefixes` allows it',
   }),
-  maxDownloads: MaxDownloadsSchema.optional().meta({
+  maxDownloads: MaxDownloadsSchema.meta({
     description: 'How many clients of a user may download at a time, in all contents together; 0 for any number',
   }),
 };
@@ -105,7 +103,7 @@ const USER = {
   peersPerContent: PeersPerContentSchema.nullable().meta({
     description: 'Replaces the limit of the site, unless it is null',
   }),
-  maxDownloads: MaxDownloadsSchema.nullable().optional().meta({
+  maxDownloads: MaxDownloadsSchema.nullable().meta({
     description: 'Replaces the limit of the site, unless it is null',
   }),
 };
@@ -119,10 +117,10 @@ const TOTALS = {
   creditedDownload: count,
   seedingSeconds: count,
   completions: count,
-  implausibleUpload: count.optional().meta({
+  implausibleUpload: count.meta({
     description: 'Bytes by which counters grew faster than any link could carry. They are in no other total',
   }),
-  implausibleDownload: count.optional(),
+  implausibleDownload: count,
 };
 
 export const TOTAL_NAMES = Object.keys(TOTALS);
@@ -151,7 +149,7 @@ export const UsersSchema = z.object({ users: z.array(UserSchema), next, ageMs: A
 export type Users = z.infer<typeof UsersSchema>;
 
 export const TotalsSchema = z
-  .object({ ...PAIR, ...TOTALS, ...optional(FACTORS) })
+  .object({ ...PAIR, ...TOTALS, ...FACTORS })
   .meta({ id: 'Totals', description: 'The totals of one user in one content, and the factors of this pair alone' });
 export type Totals = z.infer<typeof TotalsSchema>;
 
@@ -163,7 +161,7 @@ export type UserDetail = z.infer<typeof UserDetailSchema>;
 const SiteContentSchema = z.object({
   sha1: z.string(),
   ...FACTORS,
-  secondHash: z.string().nullable().optional().meta({ description: SECOND_HASH }),
+  secondHash: z.string().nullable().meta({ description: SECOND_HASH }),
   removalReason: z.string().optional().meta({ description: 'Only a removed content has one. It may be empty' }),
 });
 export type SiteContent = z.infer<typeof SiteContentSchema>;

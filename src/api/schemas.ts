@@ -39,8 +39,7 @@ export type ErrorReply = z.infer<typeof ErrorSchema>;
 const units = {
   bytes: z.number().nonnegative().nullable(),
   count,
-  // Missing in release 0.1.0.
-  time: z.number().nullable().default(null),
+  time: z.number().nullable(),
 };
 const ContentNumbersSchema = Object.fromEntries(
   contentNumbers.map((name) => {
@@ -95,7 +94,7 @@ export const PeerSchema = z
 
 export const ContentDetailSchema = ContentSchema.extend({
   peers: z.array(PeerSchema),
-  peersHidden: z.boolean().default(false).meta({
+  peersHidden: z.boolean().meta({
     description:
       'True if `peers` is empty because this client may not see them. The user who runs the instance, chosen addresses and holders of a token may',
   }),

@@ -86,13 +86,13 @@ export interface MemberStatus {
   /** The port where the other members reach it; 0 if it is unknown, or a broker connects them. */
   readonly memberPort?: number;
   /**
-   * How it was last started, in a format that only the layers above know. It contains no secrets. Undefined for releases before
-   * 0.6.0.
+   * How it was last started, in a format that only the layers above know. It contains no secrets. Undefined while
+   * it is unknown.
    */
   readonly launch?: string | undefined;
   /**
-   * Whom it lets read and change, in a format that only the layers above know. Clients must not see it. Undefined for release 0.8.0,
-   * and until this instance has heard it.
+   * Whom it lets read and change, in a format that only the layers above know. Clients must not see it. Undefined if it supports only
+   * feature level 5, and until this instance has heard it.
    */
   readonly rules?: string | undefined;
   readonly role: Role;
@@ -214,7 +214,7 @@ export interface ClusterStatus {
    * How many voters must be alive so that there can be a master: usually a majority, but one is enough if others elect
    * it.
    */
-  readonly quorum?: number;
+  readonly quorum: number;
   /** Addresses of instances that cannot join, because their programs do not support the feature level. */
   readonly tooOld?: readonly string[];
   /**

@@ -15,7 +15,7 @@ import { checkMorePorts, MorePorts } from './assembly/more-ports.ts';
 import { type Serving, TrackerInstance } from './assembly/tracker-instance.ts';
 import type { Configuration } from './base/configuration.ts';
 import { newCounters } from './base/counters.ts';
-import { NEWEST_LEVEL } from './base/feature-levels.ts';
+import { LEAST_LEVEL, NEWEST_LEVEL } from './base/feature-levels.ts';
 import { DbManager } from './db-manager/tables/db-manager.ts';
 import { ATTEMPTS_TO_FIND_A_PORT } from './front-ends/client-sockets.ts';
 import { listenForClients, type TcpListener } from './front-ends/http/tcp-listener.ts';
@@ -122,7 +122,8 @@ function startLog({ member, keys, listening, logging }: Configuration): Promise<
       'the commit rule "all" does not work with etcd, which commits by a majority of its own members',
     );
   }
-  const options = { ...member, ...keys, logging, clientPort: listening.port, featureLevel: NEWEST_LEVEL };
+  const levels = { featureLevel: NEWEST_LEVEL, leastLevel: LEAST_LEVEL };
+  const options = { ...member, ...keys, ...levels, logging, clientPort: listening.port };
   return etcd === undefined ? startRaftLog(options) : startEtcdLog({ ...options, etcd });
 }
 

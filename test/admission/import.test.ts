@@ -135,13 +135,13 @@ test(`beside ${LAST_RELEASE.version}, a change either takes effect or is refused
     'the instance to join',
     async () => (await new TrackerApi(upgraded).request('GET', '/readyz')).status === 200,
   );
-  assert.match((await admission(old, 'unblock', sha1s[0])).stderr, /runs an older release/);
+  assert.match((await admission(old, 'unblock', sha1s[0])).stderr, /lacks feature level 6/);
   assert.equal((await admission(upgraded, 'block', sha1s[0])).code, 0);
   assert.equal((await new TrackerApi(old).admission('deny')).mode, 'deny');
   assert.equal((await admission(upgraded, 'import', file, '--list', 'deny')).code, 0);
   await writeFile(file, sha1s.join('\n'));
-  assert.match((await admission(upgraded, 'import', file, '--list', 'deny')).stderr, /upgrade every member/);
-  assert.match((await admission(upgraded, 'block', '192.0.2.0/24')).stderr, /upgrade every member/);
+  assert.match((await admission(upgraded, 'import', file, '--list', 'deny')).stderr, /upgrade every instance/);
+  assert.match((await admission(upgraded, 'block', '192.0.2.0/24')).stderr, /upgrade every instance/);
   await using follower = await startSwarmkeeper({
     network,
     args: ['--name', 'follower', '--expect', '2', '--allow-list', file],

@@ -85,6 +85,7 @@ export class MemoryLog implements ReplicatedLog {
       self: this.self,
       commitIndex,
       featureLevel: this.featureLevel,
+      quorum: 1,
       members: this.members,
     };
   }

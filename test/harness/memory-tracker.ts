@@ -216,6 +216,7 @@ export class MemoryTracker implements Tracker {
       self,
       commitIndex: this.#index,
       featureLevel: NEWEST_LEVEL,
+      quorum: 1,
       members: [
         {
           id: self,

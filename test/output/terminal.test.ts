@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { clusterJson } from '../../src/api/tracker/cluster-json.ts';
+import { testClusterJson } from '../../src/api/testing/test-cluster-json.ts';
 import { formatCommand } from '../../src/cli/terminal/format-command.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { MemoryTracker, otherMember } from '../harness/memory-tracker.ts';
@@ -69,7 +69,7 @@ test('text from other people cannot control the terminal', { skip: missingProgra
   await t.test('names of members, and error messages of a tracker', async (t) => {
     const tracker = new MemoryTracker();
     tracker.others = [otherMember({ name: HOSTILE, alive: false, stateHash: HOSTILE })];
-    has(await linesOf(['status', '--tracker', await serve(t, 200, clusterJson(tracker.status()))]), READABLE);
+    has(await linesOf(['status', '--tracker', await serve(t, 200, testClusterJson(tracker.status()))]), READABLE);
     const refusal = { error: { code: HOSTILE, message: HOSTILE } };
     has(await linesOf(['contents', '--tracker', await serve(t, 500, refusal)]), `replied: film`);
   });

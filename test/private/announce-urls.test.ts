@@ -6,7 +6,6 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { repeated } from '../../src/cli/tracker-client/repeated.ts';
 import { newCertificate, writeCertificate } from '../harness/certificate.ts';
 import { announceQuery, httpGet, scrapeQuery } from '../harness/http-tracker.ts';
 import { exchange } from '../harness/raw-connection.ts';
@@ -15,7 +14,6 @@ import { type SwarmkeeperInstance, startSwarmkeeper, temporaryFolder } from '../
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { programOf, releaseOf } from '../upgrades/releases.ts';
 import { Site } from './site.ts';
 
 const KEY = 'c0ffee'.repeat(5);
@@ -125,18 +123,4 @@ test('further shapes of announce URL work at a master and a slave', async (t) =>
       for (const each of texts) assert.ok(!each.includes(KEY) && !each.includes(WRONG_KEY), each.slice(0, 1_000));
     }
   });
-});
-
-test('a slave forwards them by HTTP to a master of 0.3.0', async () => {
-  const network = testNetwork();
-  await using master = await startSwarmkeeper({
-    network,
-    args: ['--private'],
-    program: await programOf(releaseOf('0.3.0')),
-  });
-  await site.change(master, 'users', { users: [{ id: 'ann', passkey: KEY }] });
-  await using slave = await startSwarmkeeper({ network, args: ['--expect', '2', ...ARGS] });
-  // A new instance listens before it has found the master.
-  await repeated(() => site.user(slave, 'ann'));
-  await useShapes(slave, byFastPath);
 });

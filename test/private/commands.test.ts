@@ -4,9 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { announceQuery } from '../harness/http-tracker.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
-import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { programOf, releaseOf } from '../upgrades/releases.ts';
 import { commandsAt } from './commands.ts';
 import { type Instance, Site } from './site.ts';
 
@@ -88,33 +86,4 @@ test('an operator manages clients, totals and rules with `users` and `site`', as
     assert.match(await succeed('site', '--remove-content', SHA1, '--reason', 'Dupe'), /removed: Dupe/);
     assert.match(await announce(instance), /unregistered torrent: Dupe/);
   });
-});
-
-test('the commands work with release 0.3.0 and beside it, and say what needs an upgrade', async () => {
-  const network = testNetwork();
-  await using old = await startSwarmkeeper({
-    network,
-    args: ['--private'],
-    program: await programOf(releaseOf('0.3.0')),
-  });
-  await new Site().change(old, 'users', { users: [{ id: 'ann', passkey: KEY }] });
-  await announce(old);
-  await using upgraded = await startSwarmkeeper({ network, args: ['--expect', '3'] });
-  for (const instance of [old, upgraded]) {
-    const { run, succeed } = commandsAt(instance);
-    assert.match(await succeed('users', 'show', 'ann'), RegExp(`${SHA1}.*clients are not shown.*upgrade`, 's'));
-    assert.match(await succeed('site', '--content', SHA1, '--upload-factor', '2'), /upload x2/);
-    for (const change of [
-      ['site', '--max-downloads', '1'],
-      ['site', '--remove-content', SHA1],
-      ['users', 'set', 'ann', '--content', SHA1, '--upload-factor', '2'],
-    ]) {
-      const { code, stderr } = await run(...change);
-      assert.equal(code, 1);
-      assert.match(
-        stderr,
-        instance === old || change.includes('--remove-content') ? /older release/ : /needs feature level 4/,
-      );
-    }
-  }
 });

@@ -11,7 +11,6 @@ import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/st
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { programOf, releaseOf } from '../upgrades/releases.ts';
 import { type Instance, Site } from './site.ts';
 import { SteadyClient } from './steady-client.ts';
 
@@ -19,7 +18,6 @@ const KEY = 'c0ffee'.repeat(5);
 const ANSWERED = /^200 d8:complete/;
 const PRIVATE = /this tracker is private/;
 const infoHash = newInfoHash();
-const before = releaseOf('0.2.0');
 
 async function announce(instance: Instance, path: string, fields = {}): Promise<string> {
   const query = announceQuery(infoHash, 7, { peer_id: 'p'.repeat(20), ...fields });
@@ -27,38 +25,29 @@ async function announce(instance: Instance, path: string, fields = {}): Promise<
   return `${status} ${body.toString('latin1')}`;
 }
 
-test('a cluster of 0.2.0 becomes private after its upgrade, and nothing makes it open again by accident', async (t) => {
-  const program = await programOf(before);
+test('an instance with --private makes an open cluster private, and nothing makes it open again by accident', async (t) => {
   await using folder = await temporaryFolder();
   const path = (name: string) => join(folder.path, name);
   const network = testNetwork();
   const first = { network, dataDir: path('first') };
   const site = new Site();
   const upload = (instance: Instance, uploaded: number) => announce(instance, `/${KEY}/announce`, { uploaded });
-  await using old = await startSwarmkeeper({ ...first, program });
-  assert.match(await announce(old, '/announce', { left: 0 }), ANSWERED);
+  await using open = await startSwarmkeeper(first);
+  assert.match(await announce(open, '/announce', { left: 0 }), ANSWERED);
   await using strict = await startSwarmkeeper({
     network,
     args: ['--private', '--expect', '3', '--log-level', 'trace'],
   });
 
-  await t.test('an instance with --private serves nobody while the master is old, and says why', async () => {
-    await strict.process.until('it warns', () =>
-      /serves no clients .* upgrade every member/.test(strict.process.stderr),
-    );
-    assert.match(await announce(strict, '/announce'), /^503/);
-    assert.match((await new TrackerApi(strict).request('GET', '/healthz')).body.toString(), /NOT_PRIVATE/);
-    await assert.rejects(site.change(strict, 'users', { users: [{ id: 'ann' }] }), { code: 'OLD_MEMBERS' });
-  });
+  await waitFor('a private cluster', async () => PRIVATE.test(await announce(open, '/announce')));
+  assert.equal((await open.stop()).code, 0);
+  await using restarted = await startSwarmkeeper(first);
+  const tracker = ['--tracker', `127.0.0.1:${restarted.clientPort}`];
 
-  assert.equal((await old.stop()).code, 0);
-  await using upgraded = await startSwarmkeeper(first);
-  const tracker = ['--tracker', `127.0.0.1:${upgraded.clientPort}`];
-
-  await t.test('the upgraded instance is private without the option, and has its peers', async () => {
+  await t.test('the restarted instance is private without the option, and has its peers', async () => {
     await waitFor('a private cluster', async () => PRIVATE.test(await announce(strict, '/announce')));
-    assert.match(await announce(upgraded, '/announce'), PRIVATE);
-    assert.ok(await new TrackerApi(upgraded).content(infoHash));
+    assert.match(await announce(restarted, '/announce'), PRIVATE);
+    assert.ok(await new TrackerApi(restarted).content(infoHash));
   });
 
   await t.test('imported passkeys work, and appear in no file, log or metric', async () => {
@@ -81,8 +70,8 @@ test('a cluster of 0.2.0 becomes private after its upgrade, and nothing makes it
     async () => {
       assert.equal((await runSwarmkeeper(['backup', path('backup'), ...tracker])).code, 0);
       const later = new SteadyClient('d'.repeat(32), infoHash);
-      await later.announce([upgraded]);
-      await later.announce([upgraded]);
+      await later.announce([restarted]);
+      await later.announce([restarted]);
       assert.equal((await runSwarmkeeper(['restore', path('backup'), '--data', path('restored')])).code, 0);
       await using restored = await startSwarmkeeper({ dataDir: path('restored') });
       assert.match(await announce(restored, '/announce'), PRIVATE);
@@ -94,12 +83,6 @@ test('a cluster of 0.2.0 becomes private after its upgrade, and nothing makes it
       assert.deepEqual([uploaded, downloaded], [later.report.uploaded, later.report.downloaded]);
     },
   );
-
-  await t.test('release 0.2.0 refuses the backup and the restored folder', async () => {
-    const refused = await runSwarmkeeper(['restore', path('backup'), '--data', path('none')], { program });
-    assert.match(refused.stderr, /Upgrade the program/);
-    await assert.rejects(startSwarmkeeper({ dataDir: path('restored'), program }), /upgrade the program/);
-  });
 });
 
 test('seeding time continues while the whole cluster is down', async () => {

@@ -29,7 +29,7 @@ export async function nextRelease(): Promise<NextRelease> {
     undo: 'ALTER TABLE SWARM DROP COLUMN rating',
   };
   await edit(
-    join(folder, 'src/tracker/db-manager/tables/schema.ts'),
+    join(folder, 'src/tracker/db-manager/migrations/versions.ts'),
     /(MIGRATIONS: readonly TablesMigration\[\] = \[.*?)\];/s,
     `$1${JSON.stringify(migration)}];`,
   );

@@ -14,6 +14,8 @@ import { programOf, releaseOf } from './releases.ts';
 
 const REASON = /cannot join the cluster, because its program is too old: upgrade the program/;
 
+const REFUSAL = /an instance at 127\.0\.0\.1 cannot join, because its program is too old: upgrade it/;
+
 const clusterOf = (instance: SwarmkeeperInstance) => new TrackerApi(instance).cluster();
 
 async function statusOf({ clientPort }: SwarmkeeperInstance): Promise<string> {
@@ -44,6 +46,15 @@ test('an instance whose program is too old for the cluster says so, and joins wh
   await waitFor('the warning to disappear', async () => !REASON.test(await statusOf(old)));
 });
 
+test('an instance of release 0.7.0 does not join, and both sides say why', async () => {
+  const program = await programOf(releaseOf('0.7.0'));
+  await using newer = await startSwarmkeeper({ args: ['--expect', '1'] });
+  await waitFor('the newest feature level', async () => (await clusterOf(newer)).featureLevel === NEWEST_LEVEL);
+  await using old = await startSwarmkeeper({ program, network: newer.network, args: ['--expect', '3'] });
+  await old.process.until('it logs the reason', () => REASON.test(old.process.stderr));
+  await newer.process.until('the master logs the reason', () => REFUSAL.test(newer.process.stderr));
+});
+
 test('the cluster reports an instance of release 0.1.0, which cannot say itself why it does not join', async () => {
   const program = await programOf(releaseOf('0.1.0'));
   await using newer = await startSwarmkeeper({ args: ['--expect', '1'] });
@@ -53,7 +64,6 @@ test('the cluster reports an instance of release 0.1.0, which cannot say itself 
     network: newer.network,
     args: ['--expect', '3'],
   });
-  const reason = /an instance at 127\.0\.0\.1 cannot join, because its program is too old: upgrade it/;
-  await newer.process.until('the master logs the reason', () => reason.test(newer.process.stderr));
-  await waitFor('the status to name it', async () => reason.test(await statusOf(newer)));
+  await newer.process.until('the master logs the reason', () => REFUSAL.test(newer.process.stderr));
+  await waitFor('the status to name it', async () => REFUSAL.test(await statusOf(newer)));
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile, rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -11,13 +11,12 @@ import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newPasskey } from '../../src/tracker/answering/users/passkeys.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { Stage, type StageMember } from '../faults/stage.ts';
-import { LONG_ELECTION_TIMEOUT_MS, runSwarmkeeper, SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
+import { LONG_ELECTION_TIMEOUT_MS, SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { type Instance, keyOf, Site } from '../private/site.ts';
 import { SteadyClient } from '../private/steady-client.ts';
-import { programOf, releaseOf } from './releases.ts';
+import { LAST_RELEASE, programOf } from './releases.ts';
 
-const RELEASE = releaseOf('0.3.0');
 const SITE = { uploadFactor: 2, peersPerContent: 1 };
 const USERS = [
   { id: 'ann', passkey: newPasskey(), uploadFactor: 1.5, downloadFactor: 1 },
@@ -26,14 +25,6 @@ const USERS = [
 const CONTENTS = [1, 0, 0.5].map((downloadFactor) => {
   const infoHash = newInfoHash();
   return { infoHash, sha1: formatInfoHash(infoHash), downloadFactor };
-});
-/** Each of these needs feature level 4. */
-const NEW_CHANGES = Object.entries({
-  site: { maxDownloads: 9 },
-  users: { users: [{ id: 'ann', maxDownloads: 9 }] },
-  'site/contents': { contents: [{ sha1: 'a'.repeat(40), secondHash: 'b'.repeat(40) }] },
-  totals: { totals: [{ user: 'ann', sha1: CONTENTS[1].sha1, downloadFactor: 0 }] },
-  'users/ann/clients/remove': {},
 });
 const PAUSE_MS = 100;
 
@@ -87,7 +78,7 @@ class Community {
       const fresh = new Site();
       await repeated(() => fresh.follow(instance));
       assert.equal(fresh.cursor, site.cursor);
-      assert.deepEqual(ofLevel3(fresh.totals.values()), ofLevel3(site.totals.values()));
+      assert.deepEqual(fresh.totals, site.totals);
     }
   }
 
@@ -100,8 +91,8 @@ class Community {
   }
 }
 
-test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte is lost or counted twice', async (t) => {
-  const program = await programOf(RELEASE);
+test(`a private cluster of ${LAST_RELEASE.version} is upgraded one instance at a time, and no byte is lost or counted twice`, async (t) => {
+  const program = await programOf(LAST_RELEASE);
   const args = ['--keep-log', '1', '--replace-after', '2', '--election-timeout', String(LONG_ELECTION_TIMEOUT_MS)];
   await using stage = await Stage.open({ program, args });
   await stage.begin();
@@ -136,13 +127,7 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
     await community.announce(all);
     await community.assertTotals(all);
     for (const member of all) await community.assertLimit(member);
-    for (const [path, body] of NEW_CHANGES)
-      await assert.rejects(site.change(first, path, body), { code: 'OLD_MEMBERS' }, path);
-    for (const owner of ['users/ann', `contents/${CONTENTS[0].sha1}`]) {
-      await assert.rejects(site.listClients(first, owner), { code: 'OLD_MEMBERS' });
-    }
-    await assert.rejects(site.followClients(first), { code: 'OLD_MEMBERS' });
-    for (const { cluster } of await stage.agreed()) assert.equal(cluster.featureLevel, RELEASE.level);
+    for (const { cluster } of await stage.agreed()) assert.equal(cluster.featureLevel, LAST_RELEASE.level);
   }
 
   await community.register(old);
@@ -179,24 +164,6 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
   await community.assertLimit(old);
   await site.followClients(old);
   assert.equal([...site.clients.values()].flat().length, clients.length);
-  for (const [path, body] of NEW_CHANGES) await site.change(old, path, body);
-  await stage.agreed();
-
-  t.diagnostic('0.3.0 refuses the data folder and a backup, and changes neither');
-  const backup = stage.folderOf('backup');
-  assert.equal((await runSwarmkeeper(['backup', backup, '--tracker', `127.0.0.1:${old.clientPort}`])).code, 0);
-  await restart(old, SWARMKEEPER, async () => {
-    const before = await databasesIn(old.dataDir);
-    old.program = program;
-    const [refused] = await Promise.all([
-      runSwarmkeeper(['restore', backup, '--data', stage.folderOf('none')], { program }),
-      assert.rejects(old.start(), /upgrade the program/),
-    ]);
-    assert.match(refused.stderr, /Upgrade the program/);
-    assert.deepEqual(await databasesIn(old.dataDir), before);
-  });
-  await community.announce(all);
-  await community.assertTotals(all);
   await stage.agreed();
 });
 
@@ -205,18 +172,15 @@ async function reachNewestLevel(members: readonly StageMember[]): Promise<void> 
     const seen = await Promise.all(members.map(({ api }) => api.cluster()));
     return seen.every(({ featureLevel }) => featureLevel === NEWEST_LEVEL);
   });
-  // The thread that logs reports gets the level by a message of its own. Reading a feed waits for that thread.
-  await repeated(() => new Site().followClients(members[0]));
 }
 
-/** Releases up to 0.7.0 always keep this many entries. */
-const OLD_TAIL_ENTRIES = 1_024;
+/** Together these changes have more than the MiB of --keep-log. */
+const OVERFLOWING_CHANGES = 1_024;
 
 /** Makes the master drop all entries that its log has now. */
 async function overflowLog(site: Site, master: StageMember): Promise<void> {
   const { commitIndex: before } = await master.api.cluster();
-  // Together these changes have more than the MiB of --keep-log.
-  let changes = OLD_TAIL_ENTRIES + TRIM_SLICE_ENTRIES + 2;
+  let changes = OVERFLOWING_CHANGES + TRIM_SLICE_ENTRIES + 2;
   const change = async (id: string) => {
     while (changes-- > 0) await site.change(master, 'users', { users: [{ id, passkey: newPasskey() }] });
   };
@@ -232,17 +196,4 @@ async function trimmedBeyond(master: StageMember, index: number): Promise<void> 
     const { commitIndex } = await master.api.cluster();
     return commitIndex - (await master.api.metric('log_entries')) > index;
   });
-}
-
-/** Returns records without the fields that 0.3.0 lacks, in a fixed order. */
-function ofLevel3(records: Iterable<object>): string[] {
-  const isNew = /^(?:implausible|maxDownloads|deniedClientPrefixes|secondHash)/;
-  const fieldsOf = (record: object) =>
-    Object.entries(record).filter(([name]) => !isNew.test(name) && !('user' in record && name.endsWith('Factor')));
-  return Array.from(records, (record) => JSON.stringify(fieldsOf(record).sort())).sort();
-}
-
-async function databasesIn(folder: string): Promise<Buffer[]> {
-  const names = (await readdir(folder)).filter((name) => name.endsWith('.db')).sort();
-  return await Promise.all(names.map((name) => readFile(join(folder, name))));
 }

@@ -8,7 +8,7 @@ import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { TrackerDatabase } from '../../src/tracker/db-manager/tables/database.ts';
 import { announces, dump } from '../../src/tracker/db-manager/tables/testing/test-tables.ts';
 import { NEXT_LEVEL, nextRelease } from './next-release.ts';
-import { RELEASES, sourceOf } from './releases.ts';
+import { LAST_RELEASE, RELEASES, sourceOf } from './releases.ts';
 
 /** Tables of a release with some peers. */
 function tables(
@@ -29,23 +29,21 @@ function ratings(path: string): unknown[] {
 }
 
 for (const release of RELEASES) {
-  test(`${release.version} and this release restore and write the tables of each other`, async (t) => {
+  const isMutual = release === LAST_RELEASE;
+  test(`this release restores and writes the tables of ${release.version}${isMutual ? ', and the other way round' : ''}`, async (t) => {
     const source = await sourceOf(release);
     // Its folder differs between releases.
     const [file] = globSync('src/tracker/**/database.ts', { cwd: source });
     const old = await import(join(source, file));
     const current = { TrackerDatabase };
     const expected = dump(tables(t, current, 200).path).peers;
-    for (const [from, to] of [
-      [old, current],
-      [current, old],
-    ]) {
+    for (const [from, to] of [[old, current], ...(isMutual ? [[current, old]] : [])]) {
       const snapshot = join(temporaryFolder(), 'snapshot');
       const sender = tables(t, from);
       sender.db.snapshot(snapshot, release.level);
       const receiver = tables(t, to, 7);
       receiver.db.restore(1n, snapshot);
-      assert.deepEqual(dump(receiver.path), dump(sender.path));
+      assert.deepEqual(dump(receiver.path), dump(tables(t, current).path));
 
       sender.db.close();
       const successor = to.TrackerDatabase.open(sender.path);

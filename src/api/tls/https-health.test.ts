@@ -4,7 +4,7 @@ import { newCertificate, writeCertificate } from '../../../test/harness/certific
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { countHandshake, type HandshakeOutcome, newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { clusterJson } from '../tracker/cluster-json.ts';
+import { testClusterJson } from '../testing/test-cluster-json.ts';
 import { warningsOf } from '../warnings/cluster-warnings.ts';
 import { CertificateFiles } from './certificate-files.ts';
 import { HttpsHealth } from './https-health.ts';
@@ -14,7 +14,7 @@ test('warns while many of the recent handshakes have failed', async (t) => {
   const counts = newHandshakeCounts();
   const files = await CertificateFiles.open(writeCertificate(temporaryFolder(), newCertificate()));
   const health = new HttpsHealth(files, counts);
-  const cluster = clusterJson(new MemoryTracker().status());
+  const cluster = testClusterJson(new MemoryTracker().status());
   const warnings = () => warningsOf({ ...cluster, https: health.describe() }).map(({ kind }) => kind);
   const count = (times: number, outcome: HandshakeOutcome) => {
     for (let i = 0; i < times; i++) countHandshake(counts, outcome);

@@ -13,7 +13,7 @@ export function clusterJson(
   status: ClusterStatus,
   masterSince: number | null = null,
   behind: readonly string[] = [],
-): Cluster {
+): Omit<Cluster, 'joinCommand' | 'announceUrls' | 'https'> {
   const ruleOf = (member: string | undefined) => status.members.find(({ id }) => id === member)?.commit;
   return {
     cluster: status.cluster,
@@ -25,7 +25,7 @@ export function clusterJson(
     earlierCluster: status.earlierCluster ?? null,
     otherCluster: status.otherCluster ?? null,
     featureLevel: status.featureLevel,
-    ...(status.quorum !== undefined && { quorum: status.quorum }),
+    quorum: status.quorum,
     commit: ruleOf(status.master) ?? ruleOf(status.self) ?? 'majority',
     tooOld: [...(status.tooOld ?? [])],
     awaited: status.awaited ?? 0,

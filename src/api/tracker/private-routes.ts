@@ -186,13 +186,13 @@ export function privateRoutes(tracker: Tracker): FastifyPluginAsyncZod {
   };
 }
 
-/** The last release, which shares no rules, refuses a removed content only in the mode `allow`. @throws {ApiError} OLD_MEMBERS */
+/** A member of feature level 5, which shares no rules, refuses a removed content only in the mode `allow`. @throws {ApiError} OLD_MEMBERS */
 async function requireEffectiveRemoval(tracker: Tracker): Promise<void> {
   if (!tracker.status().members.some(({ alive, rules }) => alive && rules === undefined)) return;
   if ((await tracker.admission({ list: 'allow', limit: 1 })).mode === 'allow') return;
   throw new ApiError(
     409,
     'OLD_MEMBERS',
-    'an instance with an older release would still serve a removed content; upgrade all instances first, or use the deny-list',
+    'an instance that is not upgraded would still serve a removed content; upgrade all instances first, or use the deny-list',
   );
 }

@@ -10,7 +10,7 @@ export function* aboutAccess({ members, accessConflicts = [] }: KnownCluster): I
     if (rule === 'release') {
       yield {
         kind: 'access',
-        cause: phrase`the cluster's rules of access do not apply at ${names}, because of an older release`,
+        cause: phrase`the cluster's rules of access do not apply at ${names}, which cannot share them`,
         advice: phrase`upgrade all instances`,
       };
     } else {

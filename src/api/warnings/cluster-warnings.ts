@@ -7,7 +7,7 @@ import { aboutAccess } from './access-warnings.ts';
 import { aboutCommitRule } from './commit-warnings.ts';
 import { aboutHttps } from './https-warnings.ts';
 import { howToRestart } from './launch-advice.ts';
-import { adviceForBadData, adviceForDead, adviceWithoutMajority, howToAdd, quorumOf } from './member-advice.ts';
+import { adviceForBadData, adviceForDead, adviceWithoutMajority, howToAdd } from './member-advice.ts';
 import { aboutOtherCluster, aboutSuccessor } from './other-cluster.ts';
 import { command, joined, named, type Phrase, phrase, shortHash } from './phrase.ts';
 import type { ClusterWarning, KnownCluster } from './warning-types.ts';
@@ -44,7 +44,7 @@ export function warningsOf(cluster: KnownCluster, tracker = ownAddress(cluster))
 }
 
 function* aboutMaster(cluster: KnownCluster, tracker: string): Iterable<ClusterWarning> {
-  const { master, members, awaited = 0 } = cluster;
+  const { master, members, awaited } = cluster;
   const voters = members.filter(({ voter }) => voter);
   const living = voters.filter(({ alive }) => alive).length;
   if (awaited > 0) {
@@ -59,7 +59,7 @@ function* aboutMaster(cluster: KnownCluster, tracker: string): Iterable<ClusterW
       cause: phrase`this instance has not joined a cluster yet`,
       advice: phrase`if that lasts, check that the cluster has a master and the same name and key, and name one of its instances: start this one again with ${command('--member HOST')} added`,
     };
-  } else if (master === null && living < quorumOf(cluster)) {
+  } else if (master === null && living < cluster.quorum) {
     yield {
       kind: 'no-quorum',
       cause: phrase`there is no master, and only ${living} of the ${voters.length} voting instances are alive`,
@@ -140,7 +140,7 @@ function* aboutLag(cluster: KnownCluster): Iterable<ClusterWarning> {
   }
 }
 
-function* aboutReleases({ members, featureLevel, tooOld = [] }: KnownCluster): Iterable<ClusterWarning> {
+function* aboutReleases({ members, featureLevel, tooOld }: KnownCluster): Iterable<ClusterWarning> {
   const newest = Math.max(featureLevel, ...members.map(({ supportedLevel }) => supportedLevel ?? featureLevel));
   const older = members.filter(({ alive, supportedLevel }) => alive && (supportedLevel ?? newest) < newest);
   if (older.length > 0) {

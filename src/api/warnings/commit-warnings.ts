@@ -19,7 +19,7 @@ export function* aboutCommitRule({ members }: KnownCluster): Iterable<ClusterWar
     yield {
       kind: 'commit-rules',
       cause: phrase`the instances have different commit rules, and only that of the master applies`,
-      advice: phrase`start ${joined(byMajority.map(named), ' and ')} with ${command('--commit all')} too (since release 0.7.0), or the others without it`,
+      advice: phrase`start ${joined(byMajority.map(named), ' and ')} with ${command('--commit all')} too, or the others without it`,
     };
   }
 }

@@ -1,4 +1,4 @@
-// How to start, restart or empty an instance, in the way that it was started. The launch of an older release is unknown.
+// How to start, restart or empty an instance, in the way that it was started. That way may be unknown.
 
 import { authority } from '../../net/address.ts';
 import type { Launch } from '../launch-schemas.ts';

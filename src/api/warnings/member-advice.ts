@@ -80,7 +80,7 @@ function unlessJoining({ otherCluster }: KnownCluster, advice: Phrase): Phrase {
 export function adviceForBadData(member: Member, cluster: KnownCluster, tracker: string): Phrase {
   const { members, master } = cluster;
   const others = members.filter(({ id, alive, voter }) => alive && voter && id !== member.id);
-  if (master === null || others.length < quorumOf(cluster)) {
+  if (master === null || others.length < cluster.quorum) {
     return phrase`keep its data, because the cluster has no majority without it. Save the data with ${command(`swarmkeeper backup FILE --without-majority --tracker ${tracker}`)}, and start or add other instances first`;
   }
   return howToEmpty(member, members, others.find(({ id }) => id === master) ?? others[0]);
@@ -90,7 +90,6 @@ export function adviceForBadData(member: Member, cluster: KnownCluster, tracker:
 export function howToAdd({ joinCommand, members, self }: KnownCluster): Phrase {
   const launch = members.find(({ id }) => id === self)?.launch;
   if (launch?.manager?.kind === 'kubernetes') return phrase`raise the replicas of the StatefulSet`;
-  if (joinCommand === undefined) return phrase`in the same way as the others`;
   const line = command(launch ? withProgramOf(launch, joinCommand) : joinCommand);
   if (joinCommand.includes(' --key-file ')) return phrase`${line}, with a copy of the cluster's key`;
   // `up --member` always needs a key.
@@ -103,12 +102,7 @@ function withProgramOf({ program, isWindows }: Launch, joinCommand: string): str
 }
 
 export function hasMajority(cluster: KnownCluster): boolean {
-  return cluster.members.filter(({ voter, alive }) => voter && alive).length >= quorumOf(cluster);
-}
-
-/** Returns how many voters must be alive so that there can be a master. Release 0.1.0 does not say it. */
-export function quorumOf({ quorum, members }: KnownCluster): number {
-  return quorum ?? Math.floor(members.filter(({ voter }) => voter).length / 2) + 1;
+  return cluster.members.filter(({ voter, alive }) => voter && alive).length >= cluster.quorum;
 }
 
 /** Returns the name if no other dead member has it and every shell takes it as one word, and otherwise the id. */

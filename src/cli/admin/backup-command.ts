@@ -33,7 +33,7 @@ export function backupCommand() {
         .catch((error: CommandError) => Promise.reject(error.code === 'NO_MAJORITY' ? noMajority() : error));
       const check = async (part: string) => {
         await verifyBackup(part).catch(refuseDamaged);
-        // An instance of release 0.8.0 sends its data in any case.
+        // An instance of feature level 5 sends its data in any case.
         if (!withoutMajority && !(await readBackupHeader(part)).header.complete) throw noMajority();
       };
       // From now on there is a file to remove.

@@ -55,7 +55,7 @@ export async function printCluster(
   if (cluster.https) for (const line of httpsLines(cluster.https)) printLine(line);
   const { announceUrls } = cluster;
   const isReplaced = warnings.some(({ kind }) => kind === 'replaced');
-  if (announceUrls && !isReplaced) for (const line of ['', ...announceLines(announceUrls)]) printLine(line);
+  if (!isReplaced) for (const line of ['', ...announceLines(announceUrls)]) printLine(line);
   if (warnings.length > 0) printLine();
   // The command is for this machine only if the instance runs here.
   const lines = warnings.flatMap((each) => (isOwn ? warningLines(each) : [`warning: ${warningText(each)}`]));

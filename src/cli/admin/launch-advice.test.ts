@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../../test/harness/start-swarmkeeper.ts';
 import type { Launch } from '../../api/launch-schemas.ts';
 import type { Cluster } from '../../api/schemas.ts';
 import { launchOf, launchOfUp } from '../../api/testing/launches.ts';
-import { clusterJson } from '../../api/tracker/cluster-json.ts';
+import { testClusterJson } from '../../api/testing/test-cluster-json.ts';
 import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
 import type { MemberStatus } from '../../cluster/replicated-log.ts';
 import { clusterWarnings } from '../tracker-client/cluster-lines.ts';
@@ -27,7 +27,7 @@ function clusterOf(launch: Launch | string, ...members: Partial<MemberStatus>[])
       ...told,
     }),
   );
-  return clusterJson({ ...new MemoryTracker().status(), self: 'id0', master: 'id0', members: all });
+  return testClusterJson({ ...new MemoryTracker().status(), self: 'id0', master: 'id0', members: all });
 }
 
 const commandsIn = (cluster: Cluster) => clusterWarnings(cluster)[0].match(/(?<=`)[^`]+(?=`(?:\W|$))/g) ?? [];

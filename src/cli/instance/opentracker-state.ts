@@ -27,7 +27,7 @@ const LONGEST_BYTES = 500 << 20;
 const LINE = /^([0-9a-f]{40}):[1-9]\d{7,}:(\d+)$/i;
 /** The import waits for the tables after this many changes, so that these do not pile up in memory. */
 const CHANGES_AT_ONCE = 100;
-/** A new cluster needs a moment to agree on its feature level. That is not worth a message. */
+/** A new cluster needs a moment to elect its master. That is not worth a message. */
 const QUIET_TRIES = 20;
 
 /** Reads a dump, which may be compressed, as opentracker sends it. @throws {CommandError} BAD_STATE_DUMP */

@@ -231,7 +231,7 @@ class ClusterRun {
   }
 
   /** Prints the URLs of the whole cluster when they change, unless the welcome has already named them all. */
-  #tellUrls({ announceUrls = [], master, otherCluster }: ClusterView): void {
+  #tellUrls({ announceUrls, master, otherCluster }: ClusterView): void {
     if (this.#plan.json || master === null || otherCluster?.relation === 'successor') return;
     if (announceUrls.every((url) => this.#toldUrls.includes(url))) return;
     this.#toldUrls = announceUrls;

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker.ts';
-import { clusterJson } from '../../api/tracker/cluster-json.ts';
+import { testClusterJson } from '../../api/testing/test-cluster-json.ts';
 import type { ClusterView } from './cluster-watch.ts';
 import { viewLines } from './view-lines.ts';
 
 function viewOf(told: Partial<ClusterView> = {}): ClusterView {
   const tracker = new MemoryTracker();
   tracker.others = [otherMember({ alive: false })];
-  const cluster = clusterJson(tracker.status());
+  const cluster = testClusterJson(tracker.status());
   const members = cluster.members.map((member, i) => ({ ...member, pid: i === 0 ? 4_711 : undefined }));
   return { ...cluster, members, contents: 1, peers: 2, seeders: 1, announces: 100, atMs: 1_000, ...told };
 }

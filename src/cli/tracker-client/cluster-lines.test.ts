@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker.ts';
 import type { Cluster } from '../../api/schemas.ts';
-import { clusterJson } from '../../api/tracker/cluster-json.ts';
+import { testClusterJson } from '../../api/testing/test-cluster-json.ts';
 import type { MemberStatus } from '../../cluster/replicated-log.ts';
 import { NEWEST_LEVEL } from '../../tracker/base/feature-levels.ts';
 import { clusterLines, clusterWarnings } from './cluster-lines.ts';
@@ -11,7 +11,7 @@ import { clusterLines, clusterWarnings } from './cluster-lines.ts';
 function clusterOf(...others: Partial<MemberStatus>[]): Cluster {
   const tracker = new MemoryTracker();
   tracker.others = others.map((told, i) => otherMember({ id: `id-${i}`, ...told }));
-  return { ...clusterJson(tracker.status()), joinCommand: 'swarmkeeper tracker --name new' };
+  return testClusterJson(tracker.status());
 }
 
 test('lists the members by name, each with its last reported state', () => {
@@ -190,7 +190,7 @@ test('every warning names a command or an option', () => {
 });
 
 test('warns of a living voter that is left out, and of different commit rules', () => {
-  const base = clusterJson(new MemoryTracker().status());
+  const base = testClusterJson(new MemoryTracker().status());
   const [own] = base.members;
   const members = [
     { ...own, commit: 'all' as const },
@@ -204,7 +204,7 @@ test('warns of a living voter that is left out, and of different commit rules', 
 });
 
 test('warns once of an unsteady voter, also between two failures', () => {
-  const base = clusterJson(new MemoryTracker().status());
+  const base = testClusterJson(new MemoryTracker().status());
   const own = { ...base.members[0], commit: 'all' as const };
   const members = [
     own,
@@ -218,7 +218,7 @@ test('warns once of an unsteady voter, also between two failures', () => {
 });
 
 test('names a member whose disk is slow or whose main thread hangs, and warns once of one disk', () => {
-  const base = clusterJson(new MemoryTracker().status());
+  const base = testClusterJson(new MemoryTracker().status());
   const causesOf = (...problems: string[]) => {
     const members = [{ ...base.members[0], name: 'one', problems }];
     return clusterWarnings({ ...base, members }).map((warning) => warning.split(':')[0]);

@@ -47,9 +47,7 @@ export function warningText({ cause, dead, advice }: ClusterWarning): string {
   return `${plainText(cause)}${since}: ${plainText(advice)}`;
 }
 
-/** Releases before 0.7.0 name no rule. */
 function commitRule({ commit, members }: KnownCluster): string[] {
-  if (commit === undefined) return [];
   const leftOut = members.filter(({ isLeftOut }) => isLeftOut).map(nameOf);
   return ['', `commit rule: ${commit}${leftOut.length === 0 ? '' : ` (left out: ${leftOut.join(', ')})`}`];
 }

@@ -244,7 +244,7 @@ function readMeta(from: Reader): SnapshotMeta {
   return { index: from.number(), term: from.number(), membership: readMembership(from) };
 }
 
-/** Above the first level, a membership begins with this instead of the number of voters. Release 0.1.0 refuses it. */
+/** Above the first level, a membership begins with this instead of the number of voters. */
 const LEVEL_FOLLOWS = 0xffff;
 
 function writeMembership(out: Writer, { voters, learners, level }: Membership): void {

@@ -16,7 +16,7 @@ import { invariant } from './invariant.ts';
 import { Joining } from './joining.ts';
 import type { Lease } from './lease.ts';
 import type { RaftLog } from './log.ts';
-import type { Membership } from './membership.ts';
+import { FIRST_LEVEL, type Membership } from './membership.ts';
 import type { Append, Message, SnapshotChunk } from './messages.ts';
 import type { Pace } from './pace.ts';
 import type { Progress } from './progress.ts';
@@ -41,6 +41,8 @@ export interface CoreOptions {
   readonly random: () => number;
   /** Applies while this member is the master. Default: `majority`. */
   readonly commit?: CommitRule | undefined;
+  /** See `State.leastLevel`. Default: the first level. */
+  readonly leastLevel?: number;
   readonly timing?: Partial<Timing>;
   readonly limits?: Partial<Limits>;
   /** Tests and the simulation pass faulty concerns, to check that the fault is found. */
@@ -91,6 +93,7 @@ export class Core {
       self,
       timing: checkTiming({ ...DEFAULT_TIMING, ...options.timing }),
       limits: { ...DEFAULT_LIMITS, ...options.limits },
+      leastLevel: options.leastLevel ?? FIRST_LEVEL,
       random,
       log,
       membership,
@@ -205,7 +208,7 @@ export class Core {
   }
   /** The feature level that a majority has stored. Only this makes it safe to write anything that needs the level. */
   get level(): number {
-    return this.state.membership.at(this.state.commit).level;
+    return this.state.level;
   }
   /** Whether the others do not accept this incarnation, or not yet. */
   get muted(): boolean {
@@ -420,7 +423,7 @@ export class Core {
   private propose(requestId: number, data: Uint8Array): void {
     const { state } = this;
     if (state.role !== 'master') this.proposals.refuse(requestId, state.master);
-    else if (this.transfer.underWay) this.proposals.refuse(requestId, null);
+    else if (this.transfer.underWay || state.level < state.leastLevel) this.proposals.refuse(requestId, null);
     else this.proposals.propose(requestId, data);
   }
 

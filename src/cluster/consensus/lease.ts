@@ -49,6 +49,7 @@ export class Lease {
     const { state } = this;
     if (state.role !== 'master' || this.relinquished || state.applied < this.firstIndex)
       return Number.NEGATIVE_INFINITY;
+    if (state.level < state.leastLevel) return Number.NEGATIVE_INFINITY;
     const voters = state.membership.counted();
     if (voters.length === 1 && voters[0] === state.self.member) return Number.POSITIVE_INFINITY;
     const times = voters.map((id) =>

@@ -8,11 +8,11 @@ import { invariant } from './invariant.ts';
 export interface Membership {
   readonly voters: readonly MemberId[];
   readonly learners: readonly MemberId[];
-  /** The cluster's feature level. The programs of all members support it, and it never falls. */
+  /** The cluster's feature level. Only a program that supports it can store it, and it never falls. */
   readonly level: number;
 }
 
-/** The feature level of a cluster that has a member of release 0.1.0. */
+/** The feature level with which every cluster is founded. All founders must write the same, whatever their programs support. */
 export const FIRST_LEVEL = 1;
 
 /** The membership of an instance that has joined but not received the log yet. */

@@ -18,6 +18,7 @@ import type { State } from './state.ts';
  * - A learner that has been dead for replaceAfterMs is removed.
  * - When the programs of all members support a higher feature level, the cluster gets it. After that, an instance with an older
  *   program cannot join.
+ * - A cluster below `State.leastLevel` gets that level before any other change, even if members are dead.
  * - An administrator can remove a silent member, which then counts as dead. With more than three voters it is removed even
  *   without a replacement, but only if the others can still form a majority.
  */
@@ -48,7 +49,8 @@ export class Reconfiguration {
   /** An instance asks to join. It repeats that until it is a member, so requests beyond the limit are dropped. */
   onJoin(member: MemberId): void {
     const { current } = this.state.membership;
-    if (isMember(current, member) || this.levelOf(member) < current.level) return;
+    const level = this.state.levels.get(member) ?? FIRST_LEVEL;
+    if (isMember(current, member) || level < Math.max(current.level, this.state.leastLevel)) return;
     if (this.asking.size < this.state.limits.learners) this.asking.add(member);
     this.isBusy = true;
   }
@@ -72,7 +74,7 @@ export class Reconfiguration {
     if (state.membership.current.voters.length % 2 === 1) this.evenSince = null;
     else this.evenSince ??= state.now;
     if (this.changePending() || !this.committedInOwnTerm()) return false;
-    const change = this.next() ?? this.raise();
+    const change = state.level < state.leastLevel ? this.raise() : (this.next() ?? this.raise());
     this.isBusy = change !== null;
     if (change === null) return false;
     const membership = changed(state.membership.current, change);
@@ -128,15 +130,15 @@ export class Reconfiguration {
     return gone === undefined ? null : { change: 'remove', member: gone };
   }
 
-  /** Raises the level as far as all members support it. A member that is not connected may return with any release. */
+  /**
+   * Raises the level as far as all members support it. A member that is not connected counts as `leastLevel`. If it returns with less,
+   * it cannot store this entry, and so it is never elected after the commit.
+   */
   private raise(): MembershipChange | null {
-    const { voters, learners, level } = this.state.membership.current;
-    const common = Math.min(...[...voters, ...learners].map((id) => this.levelOf(id)));
-    return common > level ? { change: 'raise', level: common } : null;
-  }
-
-  private levelOf(member: MemberId): number {
-    return this.state.levels.get(member) ?? FIRST_LEVEL;
+    const { membership, levels, leastLevel } = this.state;
+    const { voters, learners, level } = membership.current;
+    const common = Math.min(...[...voters, ...learners].map((id) => levels.get(id) ?? leastLevel));
+    return common > level && common >= leastLevel ? { change: 'raise', level: common } : null;
   }
 
   private isGone(member: MemberId): boolean {

@@ -22,6 +22,8 @@ export class State {
   /** Adapted to the distance between the members by `Pace`. */
   timing: Timing;
   readonly limits: Limits;
+  /** As the master, this member takes no proposals and answers no clients until the cluster has this feature level. */
+  readonly leastLevel: number;
   /** Uniform in [0, 1), from the host. */
   readonly random: () => number;
   readonly log: RaftLog;
@@ -74,6 +76,7 @@ export class State {
     self: Incarnation;
     timing: Timing;
     limits: Limits;
+    leastLevel: number;
     random: () => number;
     log: RaftLog;
     membership: MembershipHistory;
@@ -88,6 +91,7 @@ export class State {
     this.self = init.self;
     this.timing = init.timing;
     this.limits = init.limits;
+    this.leastLevel = init.leastLevel;
     this.random = init.random;
     this.log = init.log;
     this.membership = init.membership;
@@ -102,6 +106,11 @@ export class State {
     this.vote = init.vote;
     this.commit = init.applied;
     this.applied = init.applied;
+  }
+
+  /** The feature level that a majority has stored. */
+  get level(): number {
+    return this.membership.at(this.commit).level;
   }
 
   get isVoter(): boolean {

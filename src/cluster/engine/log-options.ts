@@ -36,6 +36,11 @@ export interface LogOptions extends LogChoices, Partial<MemberKeys> {
   readonly clientPort: number;
   /** The highest feature level that this program supports; see `ClusterStatus.featureLevel`. Default: 1. */
   readonly featureLevel?: number;
+  /**
+   * The lowest feature level that this program writes. As the master, it raises a lower level despite dead members, and answers clients
+   * only afterwards. It stops if a living member prevents that. Default: 1.
+   */
+  readonly leastLevel?: number;
   /** By default nothing is logged. */
   readonly logging?: LogSettings;
 }

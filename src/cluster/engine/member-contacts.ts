@@ -34,7 +34,7 @@ export class MemberContacts {
     this.#heard.set(from, decodeContacts(body));
   }
 
-  /** Returns the contacts of a member that this instance is not connected to. Releases before 0.5.0 name none. */
+  /** Returns the contacts of a member that this instance is not connected to. */
   onlyOf(member: MemberId): MemberId[] {
     const peers = this.#transport.peers();
     const own = new Set([this.#transport.self.member, ...peers.map(({ incarnation }) => incarnation.member)]);

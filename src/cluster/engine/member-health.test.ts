@@ -15,11 +15,6 @@ test('decodes the problems of a member as they were encoded, even by a later rel
   assert.deepEqual(decodeProblems(Uint8Array.of(2, 0b0000_0001, 0b1000_0000, 9)), ['disk-hangs']);
 });
 
-test('shares its first two bytes with release 0.7.0', () => {
-  assert.deepEqual(decodeProblems(Uint8Array.of(1, 0b1000_0001)), ['disk-hangs', 'memory-full']);
-  assert.deepEqual([...encodeProblems(['not-serving', 'disk-slow'])], [1, 0b10, 0b1]);
-});
-
 test('refuses a report that is truncated or has no valid version', () => {
   for (const bytes of [[], [1], [0, 0]]) {
     assert.throws(() => decodeProblems(Uint8Array.from(bytes)), MalformedError);

@@ -4,8 +4,7 @@ import { MalformedError, WireReader } from '../transport/wire.ts';
 import { KIND_HEALTH } from './message-kinds.ts';
 
 /**
- * Tracks the problems of all living members. Each member reports its own to the others, so that any of them can show all. Reports
- * have their own kind of message, which members of release 0.1.0 ignore.
+ * Tracks the problems of all living members. Each member reports its own to the others, so that any of them can show all.
  */
 export class MemberHealth {
   readonly #transport: MemberTransport;
@@ -51,8 +50,7 @@ export class MemberHealth {
 }
 
 /**
- * Encodes problems: version u8, then two bytes with one bit per problem. Releases up to 0.7.0 know only the first of them. Later
- * versions may append fields and use more bits.
+ * Encodes problems: version u8, then two bytes with one bit per problem. Later versions may append fields and use more bits.
  */
 export function encodeProblems(problems: readonly MemberProblem[]): Uint8Array {
   const bits = problems.reduce((all, problem) => all | (1 << MEMBER_PROBLEMS.indexOf(problem)), 0);
@@ -64,7 +62,7 @@ export function decodeProblems(body: Uint8Array): readonly MemberProblem[] {
   const reader = new WireReader(body);
   if (reader.u8() < VERSION) throw new MalformedError(`health report has a version below ${VERSION}`);
   const low = reader.u8();
-  const high = reader.rest > 0 ? reader.u8() : 0;
+  const high = reader.u8();
   const bits = low | (high << 8);
   return MEMBER_PROBLEMS.filter((_, bit) => bits & (1 << bit));
 }

@@ -66,7 +66,7 @@ test('believes a member about itself, and others only about a later run of an ab
   assert.equal(profiles.of('dead').boot, 4);
 });
 
-test('a member that returns with an older release keeps its name, but not its launch', () => {
+test('a member that returns keeps its name, but not its launch, until it has sent its profile', () => {
   const b = peer('b', 2);
   const { profiles } = stage([b], [profile('b', 1)]);
   profiles.update(profile('a'), ['a', 'b'], [alive(b)]);

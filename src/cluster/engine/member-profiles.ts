@@ -9,7 +9,7 @@ import type { ProfileFile } from './profile-file.ts';
  * Remembers the name and address of each member, how it was started, and its rules of access. Each instance stores all the profiles that it knows, and sends
  * them to the others. So a dead member is still known after a restart, and on machines that joined after its death.
  *
- * Profiles are not in the log: they are needed most when there is no majority, and older releases need not understand them.
+ * Profiles are not in the log: they are needed most when there is no majority.
  */
 export class MemberProfiles {
   readonly #transport: Pick<MemberTransport, 'peers' | 'send'>;
@@ -71,7 +71,7 @@ export class MemberProfiles {
     return boot === known.boot && (bringsLaunch || bringsRules);
   }
 
-  /** Keepalives also describe the members of releases before 0.6.0, which send no profiles. */
+  /** Keepalives have the member's current address, and may arrive before its profile. */
   #see({ peer, state, keepalive }: MemberView): void {
     if (keepalive === null) return;
     const { member: id, boot } = peer.incarnation;

@@ -5,9 +5,9 @@ export const KIND_CONSENSUS = 1;
 export const KIND_GENESIS = 2;
 /** Messages between the clients of the log on different instances. */
 export const KIND_CLIENT = 3;
-/** The sender's problems. Release 0.1.0 ignores this kind and all later ones. */
+/** The sender's problems. */
 export const KIND_HEALTH = 4;
-/** Consensus messages that release 0.1.0 does not know. */
+/** The consensus message `reminder`. */
 export const KIND_REMINDER = 5;
 /** Feature levels, see feature-levels.ts. */
 export const KIND_LEVELS = 6;

@@ -3,7 +3,7 @@ import { WireReader, WireWriter } from '../transport/wire.ts';
 import { KIND_ECHO } from './message-kinds.ts';
 
 /**
- * Measures how long a message to each connected instance and its reply take. Release 0.1.0 does not reply, so its times stay unknown.
+ * Measures how long a message to each connected instance and its reply take.
  *
  * The shortest of the last few round trips counts. The others include the time that a busy processor or a full queue added.
  */

@@ -1,9 +1,17 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { StorageError } from '../../runtime/files/sqlite-file.ts';
 import type { Logger } from '../../runtime/logger.ts';
-import { type EtcdClient, now } from './etcd-client.ts';
+import type { EtcdClient } from './etcd-client.ts';
 import { read, transaction } from './key-value.ts';
 import type { Keys } from './keys.ts';
+import {
+  CHECK_MS,
+  type LeaseReading,
+  QUIET_SECONDS,
+  RENEWALS_OF_LIVING,
+  Renewals,
+  readLease,
+} from './lease-readings.ts';
 import type { MemberFile } from './member-file.ts';
 import { damaged } from './records.ts';
 import type { Registration } from './roster.ts';
@@ -46,49 +54,15 @@ export async function awaitEarlierRun(client: EtcdClient, keys: Keys, file: Memb
   }
 }
 
-/** The time that a lease had left at some moment between `askedAt` and `answeredAt`. */
-export interface LeaseReading {
-  /** Rounded down. */
-  readonly seconds: number;
-  readonly askedAt: number;
-  readonly answeredAt: number;
-}
-
-/** Counts how often a lease has provably been extended. */
-export class Renewals {
-  /** Without a renewal, the lease ends no later than this. */
-  #endsBy = Number.POSITIVE_INFINITY;
-  #count = 0;
-
-  /** Returns the number of renewals that all readings so far prove. */
-  count({ seconds, askedAt, answeredAt }: LeaseReading): number {
-    const endsBy = answeredAt + (seconds + 1) * 1_000;
-    // A lease that has expired shows 0 until etcd removes it.
-    if (seconds > 0 && askedAt + seconds * 1_000 > this.#endsBy) {
-      this.#count++;
-      this.#endsBy = endsBy;
-    } else this.#endsBy = Math.min(this.#endsBy, endsBy);
-    return this.#count;
-  }
-}
-
 /** Returns the number of the run that registered last (0 if none did), and its lease unless that run has certainly ended. */
 async function lastRun(
   client: EtcdClient,
   keys: Keys,
   file: MemberFile,
-): Promise<{ readonly boot: number; readonly lease?: LeaseReading }> {
+): Promise<{ readonly boot: number; readonly lease?: LeaseReading | undefined }> {
   const { read: found } = await transaction(client, [], [read(keys.member(file.identity.member))]);
   if (found[0].length === 0) return { boot: 0 };
   const { boot, lease, lock } = JSON.parse(found[0][0].value.toString()) as Registration;
   if (lock === file.lock || lease === undefined) return { boot };
-  const { reply, sentAt } = await client.call<{ TTL?: string }>('lease/timetolive', { ID: lease });
-  const seconds = Number(reply.TTL ?? 0);
-  return seconds < 0 ? { boot } : { boot, lease: { seconds, askedAt: sentAt, answeredAt: now() } };
+  return { boot, lease: await readLease(client, lease) };
 }
-
-const CHECK_MS = 250;
-/** One would not be enough: when etcd elects a leader, it renews all leases. */
-const RENEWALS_OF_LIVING = 3;
-/** A shorter wait is not worth a warning. */
-const QUIET_SECONDS = 10;

@@ -15,6 +15,7 @@ import { MAX_MESSAGES_QUEUED_BYTES } from '../engine/message-flow.ts';
 import { KIND_CLIENT } from '../engine/message-kinds.ts';
 import { ServingWatch } from '../engine/serving-watch.ts';
 import type { SnapshotFiles } from '../engine/snapshot-files.ts';
+import { oldMemberReason, oldProgramReason } from '../feature-levels.ts';
 import { type ClusterStatus, LogFailedError, type MemberId } from '../replicated-log.ts';
 import type { LogEntry } from '../storage/log-entry.ts';
 import type { Identity } from '../storage/log-store.ts';
@@ -25,7 +26,6 @@ import { type EtcdClient, now } from './etcd-client.ts';
 import { Follower } from './follower.ts';
 import { History, type SnapshotInfo } from './history.ts';
 import { Housekeeping } from './housekeeping.ts';
-import { tooOld } from './join-cluster.ts';
 import type { Keys } from './keys.ts';
 import { Lease } from './lease.ts';
 import { LogWriter } from './log-writer.ts';
@@ -40,6 +40,7 @@ import { Space } from './space.ts';
 export interface EtcdEngineOptions extends LogOptions {
   /** The highest feature level that this program supports. */
   readonly level: number;
+  readonly leastLevel: number;
   readonly keepLogBytes: number;
   readonly replaceAfterMs: number;
   readonly electionTimeoutMs: number;
@@ -203,6 +204,7 @@ export class EtcdEngine implements LogEngine {
       isAlive: (member) => this.#status.isAlive(member),
       revision: () => this.#follower.revision,
       replaceAfterMs: options.replaceAfterMs,
+      leastLevel: options.leastLevel,
     });
     this.#status = new OwnStatus({
       ...options,
@@ -246,7 +248,7 @@ export class EtcdEngine implements LogEngine {
   }
 
   propose(proposals: readonly Proposal[]): void {
-    if (this.#isOver || this.#members.isReplaced)
+    if (this.#isOver || this.#members.isReplaced || this.#roster.isBelowLeastLevel)
       this.#server.reject(proposals, { code: 'NOT_MASTER', master: undefined });
     else this.#writer.propose(proposals);
   }
@@ -369,6 +371,7 @@ export class EtcdEngine implements LogEngine {
     if (at >= this.#confirmAt) {
       this.#confirmAt = at + CONFIRM_MS;
       void this.#mastership.confirm();
+      this.#reachLeastLevel();
     }
     if (at >= this.#upkeepAt) {
       this.#upkeepAt = at + UPKEEP_MS;
@@ -382,6 +385,14 @@ export class EtcdEngine implements LogEngine {
       void this.#space.look(at);
     }
     if (this.#isStatusOld || at >= this.#statusAt) this.#showStatus();
+  }
+
+  /** Clients wait for this, so it does not wait for the next upkeep. */
+  #reachLeastLevel(): void {
+    if (!this.#roster.isBelowLeastLevel || this.#isOver) return;
+    const old = this.#status.livingBelow(this.#options.leastLevel);
+    if (old !== undefined) this.#fail(new LogFailedError(oldMemberReason(old.host)));
+    else if (this.#mastership.isMaster) this.#roster.tick();
   }
 
   #registration(): Registration {
@@ -400,7 +411,7 @@ export class EtcdEngine implements LogEngine {
   }
 
   #answerUntil(leaseUntil: number): void {
-    const until = this.#members.isReplaced ? 0 : leaseUntil;
+    const until = this.#members.isReplaced || this.#roster.isBelowLeastLevel ? 0 : leaseUntil;
     this.#server.answerUntil(BigInt(Math.floor(until * NANOSECONDS_PER_MS)));
     // Clients report that they serve when they hear of the mastership, so tell them again once they may answer.
     if (until > 0 && !this.#mayAnswer) this.#isStatusOld = true;
@@ -470,15 +481,17 @@ export class EtcdEngine implements LogEngine {
     const view = { term, byOrder: isByOrder, commitIndex: index, lastIndex: index };
     this.#events.stepped([{ type: 'role', role: this.#status.role, term, master }], view, now());
     this.#isStatusOld = true;
-    if (this.#ticker !== undefined) this.#showStatus();
+    if (this.#ticker === undefined) return;
+    this.#showStatus();
+    this.#reachLeastLevel();
   }
 
   #membersChanged(): void {
     const { membership, level, members } = this.#roster;
-    const { file, level: supported } = this.#options;
+    const { level: supported } = this.#options;
     if (this.#ticker !== undefined) this.#events.committed(membership, now());
     this.#isStatusOld = true;
-    if (level > supported) this.#fail(new LogFailedError(tooOld(file.path, level, supported).message));
+    if (level > supported) this.#fail(new LogFailedError(oldProgramReason(level, supported)));
     const own = members.get(this.identity.member);
     if (own !== undefined && own.nonce !== this.#self.nonce && own.boot >= this.#self.boot) {
       this.#fail(

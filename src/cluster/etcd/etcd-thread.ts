@@ -17,6 +17,7 @@ import { EtcdEngine } from './etcd-engine.ts';
 import { joinCluster } from './join-cluster.ts';
 import { Keys } from './keys.ts';
 import { MemberFile } from './member-file.ts';
+import { awaitEndOfOldMembers } from './old-members.ts';
 
 // The thread of the log: talks to etcd, to the other members and to the clients.
 
@@ -28,7 +29,8 @@ await run(workerData as EtcdLogOptions);
 
 async function run(options: EtcdLogOptions): Promise<void> {
   const { etcd, folder, cluster, key = null, logging = SILENT } = options;
-  const { featureLevel: level = FIRST_LEVEL, electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS } = options;
+  const { featureLevel: level = FIRST_LEVEL, leastLevel = FIRST_LEVEL } = options;
+  const { electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS } = options;
   const logger = new Logger(logging, 'cluster');
   const file = MemberFile.open(folder, cluster, level);
   const contact = new Contact(logger, now);
@@ -36,6 +38,7 @@ async function run(options: EtcdLogOptions): Promise<void> {
   const keys = new Keys(cluster);
   await joinCluster(client, keys, file, level, logger);
   const { member, bootCount, clusterUuid } = file.identity;
+  await awaitEndOfOldMembers({ client, keys, self: member, leastLevel, logger });
   const transport = await openTransport(options.network, {
     clusterName: cluster,
     cluster: clusterUuid,
@@ -48,6 +51,7 @@ async function run(options: EtcdLogOptions): Promise<void> {
   const engine = new EtcdEngine({
     ...options,
     level,
+    leastLevel,
     keepLogBytes: options.keepLogBytes ?? DEFAULT_LIMITS.keepLogBytes,
     replaceAfterMs: options.replaceAfterMs ?? DEFAULT_TIMING.replaceAfterMs,
     electionTimeoutMs,

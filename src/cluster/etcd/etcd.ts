@@ -20,6 +20,7 @@ export interface EtcdLogOptions extends LogOptions {
  *     client.subscribe(0n, { apply, restore, snapshot });
  *
  * @throws {StorageError} if the folder cannot be used, or belongs to another cluster or engine
+ * @throws {LogFailedError} if a living member is too old, see `LogOptions.leastLevel`
  * @throws {TransportError} if the network cannot be used
  */
 export function startEtcdLog(options: EtcdLogOptions): Promise<RunningLog> {

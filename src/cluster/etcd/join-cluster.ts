@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { StorageError } from '../../runtime/files/sqlite-file.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import { newClusterId } from '../engine/cluster-uuid.ts';
+import { oldProgramReason } from '../feature-levels.ts';
 import { logFounding } from '../founding-notice.ts';
 import { awaitEarlierRun } from './earlier-run.ts';
 import type { EtcdClient } from './etcd-client.ts';
@@ -53,22 +54,13 @@ export async function joinCluster(
       );
     }
     const needed = Number(result.read[1]?.[0]?.value.toString() ?? 1);
-    if (needed > level) throw tooOld(path, needed, level);
+    if (needed > level) throw new StorageError('NEWER_VERSION', path, oldProgramReason(needed, level));
     if (needed > 1) file.requireLevel(needed);
     if (found === undefined || found === id) logFounding(logger, identity.cluster);
     if (mayFound) file.join(found ?? id);
     else await awaitEarlierRun(client, keys, file, logger);
     return;
   }
-}
-
-/** The reason why an instance with an older program stops. */
-export function tooOld(path: string, needed: number, supported: number): StorageError {
-  return new StorageError(
-    'NEWER_VERSION',
-    path,
-    `the cluster has feature level ${needed}, and this program supports level ${supported}: upgrade the program`,
-  );
 }
 
 const RETRY_MS = 500;

@@ -103,6 +103,16 @@ export class OwnStatus {
     return member === this.#options.identity.member || this.viewOf(member)?.state === 'alive';
   }
 
+  /** Returns a living member whose program does not support this level. */
+  livingBelow(level: number): Registration | undefined {
+    return [...this.#options.roster.members.values()].find((registration) => {
+      if (registration.level >= level) return false;
+      const view = this.viewOf(registration.member);
+      // The registration may still be that of the run before an upgrade.
+      return view?.state === 'alive' && view.peer.incarnation.nonce === registration.nonce;
+    });
+  }
+
   /** Returns the members that could become the master now, the one that has applied the most first, and stalled ones last. */
   successors(): Registration[] {
     const { identity, roster, health } = this.#options;

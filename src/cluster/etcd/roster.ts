@@ -16,7 +16,7 @@ export interface Registration extends Incarnation {
   readonly level: number;
   /** Its lease, for a master that hands over to it. */
   readonly lease: string | undefined;
-  /** See `MemberFile.lock`. Missing in release 0.2.0. */
+  /** See `MemberFile.lock`. A stored registration may lack it. */
   readonly lock?: string;
 }
 
@@ -30,6 +30,8 @@ export interface RosterOptions {
   readonly revision: () => number;
   /** A member that has been dead for this long is removed if enough others remain, in milliseconds. */
   readonly replaceAfterMs: number;
+  /** See `LogOptions.leastLevel`. */
+  readonly leastLevel: number;
 }
 
 /** The members of the cluster and its feature level, as etcd has them. All instances follow them, and each registers itself. */
@@ -52,6 +54,11 @@ export class Roster {
 
   get level(): number {
     return this.#level === undefined ? FIRST_LEVEL : Number(this.#level);
+  }
+
+  /** While this is true, this instance must neither write to the log nor answer clients. */
+  get isBelowLeastLevel(): boolean {
+    return this.level < this.#options.leastLevel;
   }
 
   /** Without elections among the members, all have the same part: etcd's nodes vote. */
@@ -123,10 +130,14 @@ export class Roster {
     }
   }
 
-  /** Raises the level when all members support a higher one, and removes members that have been dead for long. */
+  /**
+   * Raises the level when all members support a higher one, and removes members that have been dead for long. Members below the least
+   * level do not hold it back: they are dead, or this instance would have stopped.
+   */
   async #improve(at: number): Promise<void> {
-    const { client, keys, mastership, revision, replaceAfterMs } = this.#options;
-    const level = Math.min(...[...this.#members.values()].map((member) => member.level));
+    const { client, keys, mastership, revision, replaceAfterMs, leastLevel } = this.#options;
+    const common = Math.min(...[...this.#members.values()].map((member) => member.level));
+    const level = Math.max(common, leastLevel);
     const gone = [...this.#aliveAt].find(([, seenAt]) => at > seenAt + replaceAfterMs)?.[0];
     const mayRaise = Number.isFinite(level) && level > this.level;
     const mayRemove = gone !== undefined && this.#members.size > LEAST_MEMBERS;

@@ -8,9 +8,3 @@ const report: CommitReport = { rule: 'all', leftOut: [id], unsteady: [{ id, caus
 test('decodes a report as it was encoded', () => {
   assert.deepEqual(decodeCommitReport(encodeCommitReport(report)), report);
 });
-
-test('begins with the report of release 0.7.0, which names no unsteady voters', () => {
-  const old = Buffer.from(`0101${id.replaceAll('-', '')}`, 'hex');
-  assert.deepEqual(decodeCommitReport(old), { ...report, unsteady: [] });
-  assert.deepEqual(Buffer.from(encodeCommitReport(report).subarray(0, old.length)), old);
-});

@@ -10,13 +10,13 @@ export interface CommitReport {
   readonly rule: CommitRule;
   /** The voters that it does not wait for now. Means nothing unless it is the master. */
   readonly leftOut: readonly MemberId[];
-  /** The voters that keep failing. Means nothing unless it is the master. Empty for release 0.7.0. */
+  /** The voters that keep failing. Means nothing unless it is the master. */
   readonly unsteady: readonly UnsteadyVoter[];
 }
 
 /**
  * The instances with the commit rule `all` say so, and whom they have left out, so that every instance can show it. The others say
- * nothing, like releases before 0.7.0.
+ * nothing.
  */
 export class CommitReports {
   readonly #transport: MemberTransport;
@@ -58,7 +58,7 @@ export class CommitReports {
 }
 
 /**
- * Rule u8, count u8, then the UUIDs of the voters that are left out. Release 0.7.0 ends here. Count u8, then UUID, cause u8 and holdMs u32
+ * Rule u8, count u8, then the UUIDs of the voters that are left out. Count u8, then UUID, cause u8 and holdMs u32
  * of each unsteady voter. Later releases may append fields.
  */
 export function encodeCommitReport({ rule, leftOut, unsteady }: CommitReport): Uint8Array {
@@ -76,7 +76,7 @@ export function decodeCommitReport(body: Uint8Array): CommitReport {
   const rule = COMMIT_RULES[reader.u8()];
   if (rule === undefined) throw new MalformedError('unknown commit rule');
   const leftOut = Array.from({ length: reader.u8() }, () => reader.uuid());
-  const unsteady = Array.from({ length: reader.rest > 0 ? reader.u8() : 0 }, () => readUnsteady(reader));
+  const unsteady = Array.from({ length: reader.u8() }, () => readUnsteady(reader));
   return { rule, leftOut, unsteady };
 }
 

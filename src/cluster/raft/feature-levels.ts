@@ -1,4 +1,5 @@
 import type { ClusterId, MemberId } from '../consensus/identity.ts';
+import { FIRST_LEVEL } from '../consensus/membership.ts';
 import { KIND_LEVELS } from '../engine/message-kinds.ts';
 import type { MemberTransport, Peer } from '../transport/member-transport.ts';
 import { WireReader, WireWriter } from '../transport/wire.ts';
@@ -68,6 +69,12 @@ export class FeatureLevels {
     return peer.cluster !== null && levels !== undefined && levels.cluster > this.#own.supported;
   }
 
+  /** Returns the highest level that a connected instance has named for the cluster. */
+  namedFor(cluster: ClusterId | null): number {
+    const peers = this.#transport.peers().filter((peer) => peer.cluster === cluster);
+    return Math.max(FIRST_LEVEL, ...peers.map((peer) => this.#peers.get(peer)?.levels?.cluster ?? FIRST_LEVEL));
+  }
+
   /** The highest supported level of each connected instance, and of this one. */
   all(now: number): ReadonlyMap<MemberId, number> {
     const levels = new Map([[this.#transport.self.member, this.#own.supported]]);
@@ -82,9 +89,12 @@ export class FeatureLevels {
 
   /** Returns the instances that want to join a cluster, but whose programs are too old for its level. */
   tooOld(cluster: ClusterId, level: number, now: number): Peer[] {
-    // A peer that has said nothing at all may only be busy.
-    const peers = this.#transport.peers().filter((peer) => this.#peers.get(peer)?.hasSpoken);
-    return peers.filter((peer) => peer.cluster === cluster && (this.of(peer, now) ?? level) < level);
+    return this.#transport.peers().filter((peer) => {
+      const { levels, hasSpoken } = this.#peers.get(peer) ?? {};
+      // A peer that has said nothing at all may only be busy.
+      if (levels === undefined && !hasSpoken) return false;
+      return (peer.cluster ?? cluster) === cluster && (this.of(peer, now) ?? level) < level;
+    });
   }
 
   #tell({ incarnation }: Peer): void {

@@ -1,21 +1,30 @@
 import type { Logger } from '../../runtime/logger.ts';
 import type { ClusterId } from '../consensus/identity.ts';
+import { isMember, type Membership } from '../consensus/membership.ts';
+import { oldMemberReason, oldProgramReason } from '../feature-levels.ts';
 import { LogFailedError } from '../replicated-log.ts';
 import type { Peer } from '../transport/member-transport.ts';
 import type { FeatureLevels } from './feature-levels.ts';
 
 export interface LevelGuardOptions {
   readonly levels: FeatureLevels;
+  /** See `LogOptions.leastLevel`. */
+  readonly leastLevel: number;
+  /** Returns the membership at the end of the log; undefined while this instance belongs to no cluster. */
+  readonly membership: () => Membership | undefined;
+  /** Returns the other instances whose keepalives arrive. */
+  readonly living: () => Peer[];
   readonly logger: Logger;
   /** Stops this instance. */
   readonly fail: (error: LogFailedError) => void;
   readonly now: () => number;
 }
 
-/** Keeps programs that are too old for the feature level of a cluster from taking part in it. */
+/** Keeps programs whose feature levels do not fit together from sharing a cluster. */
 export class LevelGuard {
   readonly #options: LevelGuardOptions;
   readonly #warnedOf = new WeakSet<Peer>();
+  #oldMemberSince: number | undefined;
 
   constructor(options: LevelGuardOptions) {
     this.#options = options;
@@ -25,15 +34,43 @@ export class LevelGuard {
   refuses(level: number): boolean {
     const { levels, fail } = this.#options;
     if (level <= levels.supported) return false;
-    fail(
-      new LogFailedError(
-        `the cluster has feature level ${level}, and this program supports level ${levels.supported}: upgrade the program`,
-      ),
-    );
+    fail(new LogFailedError(oldProgramReason(level, levels.supported)));
     return true;
   }
 
-  /** For the master: release 0.1.0 does not notice that it is too old for the cluster, so the master says so. */
+  /** Returns a living member that keeps its cluster below the least level. Once the cluster has that level, the member is the one to leave. */
+  findOldMember(): Peer | undefined {
+    const { levels, leastLevel, living, now } = this.#options;
+    const membership = this.#options.membership();
+    if (membership !== undefined && membership.level >= leastLevel) return undefined;
+    return living()
+      .filter(({ cluster }) => cluster !== null && levels.namedFor(cluster) < leastLevel)
+      .filter(({ incarnation }) => membership === undefined || isMember(membership, incarnation.member))
+      .find((peer) => (levels.of(peer, now()) ?? leastLevel) < leastLevel);
+  }
+
+  /** Stops this instance if `findOldMember` keeps finding one. Call it in each round of chores. */
+  stopBesideOldMember(): void {
+    const { fail, now } = this.#options;
+    const old = this.findOldMember();
+    if (old === undefined) {
+      this.#oldMemberSince = undefined;
+      return;
+    }
+    this.#oldMemberSince ??= now();
+    if (now() > this.#oldMemberSince + CONFIRM_MS) fail(new LogFailedError(oldMemberReason(old.host)));
+  }
+
+  /** Whether the cluster has the least level, or all members are connected and support it. */
+  get isUpgradeSafe(): boolean {
+    const { levels, leastLevel, now } = this.#options;
+    const membership = this.#options.membership();
+    if (membership === undefined || membership.level >= leastLevel) return true;
+    const supported = levels.all(now());
+    return [...membership.voters, ...membership.learners].every((id) => (supported.get(id) ?? 0) >= leastLevel);
+  }
+
+  /** For the master: names each instance that is too old for the cluster, once. */
   warnOfOldInstances(cluster: ClusterId, level: number): void {
     const { levels, logger, now } = this.#options;
     for (const peer of levels.tooOld(cluster, level, now())) {
@@ -43,3 +80,6 @@ export class LevelGuard {
     }
   }
 }
+
+/** Meanwhile a late message may show that the member supports more, or that the cluster has the level already. */
+const CONFIRM_MS = 1_000;

@@ -40,6 +40,7 @@ async function run(options: RaftLogOptions): Promise<void> {
   const engine = new RaftEngine({
     ...options,
     level,
+    leastLevel: options.leastLevel ?? FIRST_LEVEL,
     disk,
     snapshots,
     transport,
@@ -51,6 +52,7 @@ async function run(options: RaftLogOptions): Promise<void> {
   });
   const server = new LogServer(engine, engine.status(), latencies);
   engine.start(server);
+  await engine.meetMembers();
 
   answerCalls<LogThreadCalls>(
     {

@@ -7,7 +7,7 @@ import type { MemberWatch } from '../engine/member-watch.ts';
 import type { MemberView } from '../fault-tolerance/fault-tolerance.ts';
 import type { Keepalive } from '../fault-tolerance/keepalive.ts';
 import type { ClusterStatus, MemberId } from '../replicated-log.ts';
-import type { MemberTransport } from '../transport/member-transport.ts';
+import type { MemberTransport, Peer } from '../transport/member-transport.ts';
 import type { CommitReport, CommitReports } from './commit-reports.ts';
 import type { DiskContent } from './disk-messages.ts';
 import type { FeatureLevels } from './feature-levels.ts';
@@ -117,6 +117,12 @@ export class OwnStatus {
     this.#keepalives = JSON.stringify([this.keepalive(), ...views.map(({ keepalive }) => keepalive)]);
     const hasMaster = Boolean(this.#options.core()?.master);
     return hasMaster && this.#keepalives === before && views.every(({ state }) => state === 'alive');
+  }
+
+  /** Returns the other instances whose keepalives arrive. */
+  living(): Peer[] {
+    const views = this.#options.members.view();
+    return views.filter(({ state, keepalive }) => state === 'alive' && keepalive !== null).map(({ peer }) => peer);
   }
 
   /** Returns the name of a member, or an empty text if it is unknown. */

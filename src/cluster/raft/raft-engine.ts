@@ -1,3 +1,4 @@
+import { setTimeout as pause } from 'node:timers/promises';
 import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
@@ -43,6 +44,7 @@ import { formatMembership, levelOf, parseMembership } from './stored-entry.ts';
 export interface RaftEngineOptions extends RaftLogOptions {
   /** The highest feature level that this program supports. */
   readonly level: number;
+  readonly leastLevel: number;
   readonly disk: RaftDisk;
   readonly snapshots: SnapshotFiles;
   readonly transport: MemberTransport;
@@ -89,6 +91,7 @@ export class RaftEngine implements LogEngine {
   #shownLevel = FIRST_LEVEL;
   #votes = false;
   #over = false;
+  #failure: LogFailedError | undefined;
 
   constructor(options: RaftEngineOptions) {
     this.#options = options;
@@ -108,6 +111,9 @@ export class RaftEngine implements LogEngine {
     this.#levels = new FeatureLevels(transport, { supported: options.level, cluster: FIRST_LEVEL });
     this.#levelGuard = new LevelGuard({
       levels: this.#levels,
+      leastLevel: options.leastLevel,
+      membership: () => this.#core?.membership.membership,
+      living: () => this.#status.living(),
       logger: options.logger,
       fail: (error) => this.#fail(error),
       now,
@@ -129,6 +135,8 @@ export class RaftEngine implements LogEngine {
         this.#levels.connected(peer, now());
         this.#health.connected();
         this.#commits.connected(peer);
+        // The core must not take it for dead, and raise the level before it has named its own.
+        this.#step({ type: 'levels', levels: this.#levels.all(now()) });
       },
       onCommitRule: (from, body) => {
         this.#commits.heard(from, body);
@@ -167,7 +175,7 @@ export class RaftEngine implements LogEngine {
       mayFound: options.mayFound ?? true,
       now,
       onFounded: () => logFounding(options.logger, options.cluster),
-      mayJoin: (peer) => this.#levels.of(peer, now()) !== undefined && !this.#levels.isTooNew(peer),
+      mayJoin: (peer) => this.#mayJoin(peer),
       onCluster: (cluster, membership) => this.#begin(cluster, parseMembership(membership)),
       onRenewed: () =>
         this.#fail(
@@ -206,6 +214,18 @@ export class RaftEngine implements LogEngine {
       now,
     });
     this.#ticks.planFor(now(), now());
+  }
+
+  /**
+   * Gives the other members time to appear while the cluster is below the least level. If one is too old, this instance then stops before
+   * its state machine has migrated any file.
+   * @throws {LogFailedError}
+   */
+  async meetMembers(): Promise<void> {
+    const guard = this.#levelGuard;
+    const until = now() + MEET_MS;
+    while (!this.#over && !guard.isUpgradeSafe && (now() < until || guard.findOldMember())) await pause(BUSY_TICK_MS);
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** Sets the port that clients use to reach this instance. */
@@ -335,6 +355,7 @@ export class RaftEngine implements LogEngine {
       now: now(),
       random: Math.random,
       commit: this.#options.commit,
+      leastLevel: this.#options.leastLevel,
       limits: { keepLogBytes },
       timing: { replaceAfterMs, graceMs: graceOf(this.#options.electionTimeoutMs) },
     });
@@ -344,6 +365,11 @@ export class RaftEngine implements LogEngine {
     this.#describeOthers();
     this.#heedVote();
     this.#server.setStatus(this.status());
+  }
+
+  #mayJoin(peer: Peer): boolean {
+    if (this.#levels.of(peer, now()) === undefined || this.#levels.isTooNew(peer)) return false;
+    return this.#levelGuard.findOldMember() === undefined;
   }
 
   #heedVote(): void {
@@ -371,7 +397,8 @@ export class RaftEngine implements LogEngine {
     this.#members.measure();
     const at = now();
     this.#reportProblems(at);
-    if (this.#core === undefined) return;
+    this.#levelGuard.stopBesideOldMember();
+    if (this.#core === undefined || this.#over) return;
     if (at < this.#reviewAt) return;
     this.#reviewAt = at + REVIEW_MS;
     this.#describeOthers();
@@ -561,6 +588,7 @@ export class RaftEngine implements LogEngine {
 
   #fail(error: LogFailedError): void {
     if (this.#over) return;
+    this.#failure = error;
     this.#stop();
     this.#server.fail(error);
     // Close the connections immediately, so that the other members elect a new master.
@@ -575,6 +603,8 @@ const REVIEW_MS = 250;
 const RESTING_STATUS_MS = 1_000;
 /** The longest time for each of two steps of stopping: handing mastership over, and settling proposals. */
 const FINISH_MS = 1_000;
+/** Members that are running have connected after this long. */
+const MEET_MS = 3_000;
 
 /** The process's clock in milliseconds. All its threads share it, so the lease ends at the same time for all. */
 function now(): number {

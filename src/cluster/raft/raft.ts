@@ -25,6 +25,7 @@ export interface RaftLogOptions extends LogOptions {
  *
  * @throws {StorageError} if the folder or the file in it cannot be used
  * @throws {TransportError} if the network cannot be used
+ * @throws {LogFailedError} if a living member is too old, see `LogOptions.leastLevel`
  * @throws {RangeError} if `expect`, `replaceAfterMs` or `electionTimeoutMs` is out of range
  */
 export async function startRaftLog(options: RaftLogOptions): Promise<RunningLog> {

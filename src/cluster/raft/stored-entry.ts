@@ -77,7 +77,7 @@ export function unpackEntries(packed: PackedEntries, into: Entry[]): void {
   unpack(packed, (entry) => into.push(fromStored(entry)));
 }
 
-/** Formats a membership as JSON, so that a person can read it in the file. The first level is omitted, as in release 0.1.0. */
+/** Formats a membership as JSON, so that a person can read it in the file. The first level is omitted. */
 export function formatMembership({ voters, learners, level }: Membership): string {
   return JSON.stringify({ voters, learners, ...(level > FIRST_LEVEL && { level }) });
 }

@@ -7,8 +7,8 @@ import { damagePage, temporaryFolder } from '../../runtime/testing/storage-fault
 import { LogFailedError } from '../replicated-log.ts';
 import type { LogEntry } from './log-entry.ts';
 import { LOG_CHECKPOINT_BYTES, LOG_FILE, LogStore } from './log-store.ts';
+import { LOG_PAGE_BYTES } from './migrations/small-pages.ts';
 import { readAll } from './read-all.ts';
-import { LOG_PAGE_BYTES } from './small-pages.ts';
 import { WalSync } from './wal-sync.ts';
 
 const CLUSTER = 'test';

@@ -13,9 +13,9 @@ import {
 import { LogFailedError, type MemberId } from '../replicated-log.ts';
 import { entryChecksum } from './entry-checksum.ts';
 import type { LogEntry } from './log-entry.ts';
+import { LOG_PAGE_BYTES, useSmallPages } from './migrations/small-pages.ts';
 import { type PackedEntries, PackedReader } from './packed-entries.ts';
 import { readPromise, savePromise } from './promise-table.ts';
-import { LOG_PAGE_BYTES, useSmallPages } from './small-pages.ts';
 import { WalSync } from './wal-sync.ts';
 
 /** Raft's hard state. It must be on disk before any message that depends on it is sent (Raft §5.2). */

@@ -1,7 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 
 // The longest time for which a voter may have promised its master to elect no other. Only members of a cluster that spans networks
-// promise more than usual, so only their logs have this table. Earlier releases ignore it, so it is not part of the schema.
+// promise more than usual, so only their logs have this table.
 
 /** Returns the time in milliseconds; undefined if it was never longer than usual. */
 export function readPromise(db: DatabaseSync): number | undefined {

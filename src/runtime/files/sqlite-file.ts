@@ -22,6 +22,8 @@ export interface SqliteFormat {
   readonly schema: string;
   /** SQL that upgrades a file from one version to the next, oldest first. Never edit a released migration. */
   readonly migrations?: readonly string[];
+  /** Adds to a file what its version does not promise. It runs after the migrations, whenever the file is opened for writing. */
+  readonly complete?: (db: DatabaseSync) => void;
   /** The highest feature level that this program supports, 1 by default. See `requireLevel`. */
   readonly level?: number;
   /** Set on each connection before anything is read. */
@@ -73,6 +75,7 @@ export function openSqliteFile(path: string, format: SqliteFormat): DatabaseSync
     if (!isNew) syncEarlierRun(db, path);
     if (version < newestVersion(format)) migrate(db, path, format);
     db.exec('PRAGMA journal_mode = WAL');
+    format.complete?.(db);
     for (const suffix of FILES_OF_DATABASE) makePrivate(realpathSync(path) + suffix);
     return db;
   } catch (error) {
@@ -110,6 +113,7 @@ export function upgradeSqliteFile(path: string, format: SqliteFormat): void {
     db = new DatabaseSync(path, { timeout: UPGRADE_TIMEOUT_MS });
     db.exec(SYNC_THROUGH_CACHE);
     if (fileVersion(db, path, format) < newestVersion(format)) migrate(db, path, format);
+    format.complete?.(db);
   } catch (error) {
     throw storageError(path, format.what, error);
   } finally {

@@ -7,7 +7,6 @@ import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../..
 import { UncertainError } from '../../cluster/replicated-log.ts';
 import { DEFAULTS } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
-import { LEVELS, NEWEST_LEVEL } from '../base/feature-levels.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { FORGET_AFTER_SECONDS } from '../swarms/swarm-table.ts';
@@ -90,9 +89,8 @@ class Master {
   /** All announces per content, in order of arrival. */
   readonly #told: Told[][] = Array.from({ length: CONTENTS }, () => []);
 
-  constructor(featureLevel = NEWEST_LEVEL) {
+  constructor() {
     STATE.reset();
-    STATE.featureLevel = featureLevel;
     // The clock never goes back after the first batch.
     STATE.clock.advanceTo(0);
     this.#log.decide = () =>
@@ -217,8 +215,8 @@ function announceOf(step: Partial<AnnounceStep>): Announce {
 
 test('acknowledged announces take effect, however many changes of a peer are in flight', async () => {
   await fc.assert(
-    fc.asyncProperty(STEPS, fc.constantFrom(LEVELS.first, NEWEST_LEVEL), async (steps, featureLevel) => {
-      const master = new Master(featureLevel);
+    fc.asyncProperty(STEPS, async (steps) => {
+      const master = new Master();
       for (const step of steps) await master.do(step);
       await master.settleAll();
       master.check();

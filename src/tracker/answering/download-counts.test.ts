@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryLog } from '../../../test/harness/memory-log.ts';
-import { LEVELS } from '../base/feature-levels.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { DEFAULT_LIMITS } from '../swarms/swarm-table.ts';
@@ -22,12 +21,10 @@ test('an import only raises a count, and does not look like new downloads', asyn
   assert.deepEqual([state.table.swarms.size, state.table.completedOf(0), state.downloads], [1, 7, 0]);
 });
 
-test('nothing is logged that a member could not read or hold', async () => {
+test('nothing is logged that a member could not hold', async () => {
   const { log, state, raise } = master();
   await raise(A, 1);
   Object.defineProperty(state.table.swarms, 'size', { value: DEFAULT_LIMITS.swarms - 1 });
   await assert.rejects(raise(B, 1), { code: 'TABLE_FULL' });
-  Object.defineProperty(log, 'status', { value: { ...log.status, featureLevel: LEVELS.downloadCounts - 1 } });
-  await assert.rejects(raise(A, 2), { code: 'OLD_MEMBERS' });
   assert.equal(log.proposed.length, 1);
 });

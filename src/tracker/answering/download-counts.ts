@@ -1,7 +1,6 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
+import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { LEVELS } from '../base/feature-levels.ts';
 import { BatchWriter, MAX_OPERATION_BYTES } from '../base/log/operations.ts';
 import type { DownloadCounts } from '../base/messages/forward-messages.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
@@ -12,22 +11,8 @@ export const MAX_DOWNLOAD_COUNTS = 2_000;
 /** Leaves room for further downloads in the table's 31 bits. */
 export const MAX_DOWNLOADS = 1_000_000_000;
 
-export class DownloadCountsError extends CodedError<'OLD_MEMBERS' | 'TABLE_FULL'> {
+export class DownloadCountsError extends CodedError<'TABLE_FULL'> {
   override readonly name = 'DownloadCountsError';
-}
-
-/**
- * Returns why the cluster cannot take download counts yet. An earlier release can read neither the request nor the
- * operation.
- */
-export function downloadCountsProblem({ status }: ReplicatedLog): Error | undefined {
-  if (status.featureLevel >= LEVELS.downloadCounts) return undefined;
-  // An instance learns the level from the master.
-  if (status.master === undefined) return new NotMasterError(undefined);
-  return new DownloadCountsError(
-    'OLD_MEMBERS',
-    'some members run a release before 0.3.0; upgrade them, or remove those that are dead',
-  );
 }
 
 /**
@@ -40,8 +25,6 @@ export async function raiseDownloadCounts(
   state: TrackerState,
   log: ReplicatedLog,
 ): Promise<bigint> {
-  const problem = downloadCountsProblem(log);
-  if (problem) throw problem;
   const { swarms } = state.table;
   const infoHashes = counts.map(([sha1]) => parseInfoHash(sha1));
   const words = new Int32Array(5);

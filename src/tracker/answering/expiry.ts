@@ -124,9 +124,7 @@ export class Expiry {
       if (!this.#makeRoom()) return false;
       const { writer } = this.#groups;
       const addressAt = position * store.stride * 2;
-      // EXPIRE compares a time that the instances no longer share.
-      if (this.#state.renewsInMemory) writer.stop(flags, hashes, hashAt, store.bytes, addressAt);
-      else writer.expire(flags, hashes, hashAt, store.bytes, addressAt, cutoff);
+      writer.stop(flags, hashes, hashAt, store.bytes, addressAt);
       this.#counters[COUNTER.peersExpired]++;
     }
     return true;

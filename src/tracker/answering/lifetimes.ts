@@ -1,5 +1,4 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
-import { LEVELS } from '../base/feature-levels.ts';
 import { MAX_TAKEOVERS } from '../base/log/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import { LIFETIME_INTERVALS } from './expiry-rules.ts';
@@ -44,7 +43,7 @@ export class Lifetimes {
   turn(now: number): void {
     const state = this.#state;
     if (state.confirmBefore === NOT_MASTER) state.confirmBefore = now + 1;
-    if (this.#isRecorded || !this.#mayRecord || !this.#groups.hasRoom) return;
+    if (this.#isRecorded || !this.#groups.hasRoom) return;
     this.#isRecorded = true;
     const times = this.takeoversToRecord(now);
     if (times !== undefined) this.#groups.writer.takeovers(times);
@@ -54,8 +53,8 @@ export class Lifetimes {
   cutoff(now: number): number {
     const state = this.#state;
     const cutoff = this.#lifetimeAgo(now);
-    // No EXPIRE may follow the first TAKEOVERS in the log, because its effect would differ between the instances.
-    if (!state.renewsInMemory) return this.#mayRecord ? NOBODY : cutoff;
+    // The first takeover is not in the log yet.
+    if (!state.renewsInMemory) return NOBODY;
     // A private tracker commits every announce before it replies.
     if (state.users.isPrivate || this.takeover <= cutoff) return cutoff;
     const expired = state.takeovers.findLast((time) => time <= cutoff);
@@ -78,10 +77,6 @@ export class Lifetimes {
   protected end(): void {
     this.#state.confirmBefore = NOT_MASTER;
     this.#isRecorded = false;
-  }
-
-  get #mayRecord(): boolean {
-    return this.#state.featureLevel >= LEVELS.unloggedRenewals;
   }
 
   #lifetimeAgo(now: number): number {

@@ -66,7 +66,7 @@ export class LocalPeers {
     }
   }
 
-  /** Lists a peer under the address that `stamp` wrote. Earlier releases forward the client's own claim, so only those of members count. */
+  /** Lists a peer under the address that `stamp` wrote. Only the addresses of members count. */
   readStamp({ family, address }: Announce, stamp: number): void {
     if (family !== 4 || address[0] !== LOOPBACK_NETWORK || !this.#members.has(stamp)) return;
     for (let byte = 0; byte < IPV4_BYTES; byte++) address[byte] = stamp >>> (24 - 8 * byte);

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryLog } from '../../../test/harness/memory-log.ts';
 import { NotMasterError } from '../../cluster/replicated-log.ts';
 import { newCounters } from '../base/counters.ts';
-import { BATCH_HEADER_BYTES, BatchWriter, OP_ANNOUNCE, OP_EXPIRE, OP_SECRET } from '../base/log/operations.ts';
+import { BATCH_HEADER_BYTES, BatchWriter, OP_ANNOUNCE, OP_SECRET, OP_STOP } from '../base/log/operations.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { Expiry } from './expiry.ts';
@@ -30,6 +30,8 @@ function setUp() {
 function applyAll(log: MemoryLog, state: TrackerState): void {
   for (const [at, batch] of log.proposed.entries()) state.apply(BigInt(at + 1), batch);
 }
+
+const secrets = (log: MemoryLog) => log.proposed.filter((batch) => batch[BATCH_HEADER_BYTES] === OP_SECRET);
 
 describe('the duties of a master', () => {
   test('are not performed by a slave', () => {
@@ -57,11 +59,11 @@ describe('the duties of a master', () => {
     const { log, state, duties } = setUp();
     log.setMaster('one');
     for (let turn = 0; turn < 3; turn++) duties.turn();
-    assert.equal(log.proposed.length, 1);
+    assert.equal(secrets(log).length, 1);
     applyAll(log, state);
     await nextTurn();
     duties.turn();
-    assert.equal(log.proposed.length, 1);
+    assert.equal(secrets(log).length, 1);
   });
 
   test('propose another secret if the first was not logged', async () => {
@@ -71,8 +73,8 @@ describe('the duties of a master', () => {
     duties.turn();
     await nextTurn();
     duties.turn();
-    assert.equal(log.proposed.length, 2);
-    assert.notDeepEqual(log.proposed[0], log.proposed[1]);
+    assert.equal(secrets(log).length, 2);
+    assert.notDeepEqual(secrets(log)[0], secrets(log)[1]);
   });
 
   test('end with the lease', () => {
@@ -95,14 +97,17 @@ describe('the duties of a master', () => {
       for (let turn = 0; turn < INTERVAL_SECONDS; turn++) duties.turn();
       await nextTurn();
     };
+    await turnOften();
+    // The takeover.
+    state.apply(2n, log.proposed.pop()!);
     time.ms = 2 * INTERVAL_SECONDS * 1_000;
     await turnOften();
     assert.deepEqual(log.proposed, []);
     assert.equal(state.table.peers, 1);
     time.ms += 2_000;
     await turnOften();
-    assert.equal(log.proposed[0]?.[BATCH_HEADER_BYTES], OP_EXPIRE);
-    state.apply(2n, log.proposed[0]);
+    assert.equal(log.proposed[0]?.[BATCH_HEADER_BYTES], OP_STOP);
+    state.apply(3n, log.proposed[0]);
     assert.equal(state.table.peers, 0);
   });
 });

@@ -4,7 +4,6 @@ import { MemoryLog } from '../../../test/harness/memory-log.ts';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { DEFAULTS } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
-import { LEVELS, NEWEST_LEVEL } from '../base/feature-levels.ts';
 import {
   BATCH_HEADER_BYTES,
   OP_SHARED,
@@ -113,7 +112,6 @@ class Swarm {
 test('a stranger is listed, but gives a content neither a name nor a version', async () => {
   const after = async (ip: readonly number[], allowed: readonly string[] = []) => {
     const swarm = new Swarm();
-    swarm.state.featureLevel = NEWEST_LEVEL;
     swarm.namers.allow(allowed);
     const announce = announceOf(1, { event: 'started', left: 0 });
     announce.address.set(ip);
@@ -136,9 +134,8 @@ describe('a content is dated', () => {
     const announce = announceOf(port, { event: 'started', left: 0 });
     return Object.assign(announce, isPublished && { publication: publicationOf(announce.infoHash) });
   };
-  const after = async (announces: Announce[], featureLevel = NEWEST_LEVEL) => {
+  const after = async (announces: Announce[]) => {
     const swarm = new Swarm();
-    swarm.state.featureLevel = featureLevel;
     for (const announce of announces) {
       if (swarm.sender.receive(announce, 100) === WAIT) await swarm.settle();
     }
@@ -158,10 +155,6 @@ describe('a content is dated', () => {
     const elsewhere = seeder(2, true);
     elsewhere.address[3]++;
     assert.deepEqual(await after([seeder(1), elsewhere]), [SHARED_FIRST, SHARED_PUBLISHED]);
-  });
-
-  test('only if every member can read it', async () => {
-    assert.deepEqual(await after([seeder(1, true)], LEVELS.first), []);
   });
 });
 

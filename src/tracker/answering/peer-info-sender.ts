@@ -2,7 +2,6 @@ import { EVENT_COMPLETED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { IPV4_BYTES, IPV6_BYTES } from '../../net/address.ts';
 import type { ServingSettings } from '../base/configuration.ts';
 import { COUNTER, type Counters } from '../base/counters.ts';
-import { LEVELS } from '../base/feature-levels.ts';
 import { FLAG_COMPLETED, FLAG_IPV6, OP_ANNOUNCE, OP_TOUCH } from '../base/log/operations.ts';
 import { MANY_PEERS } from '../base/sizes.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
@@ -191,8 +190,8 @@ export class PeerInfoSender extends PeerLookup {
 
   /** Logs that a seeder shares a content that had none, or that it publishes the content in a place. */
   #logSharing(announce: Announce, swarm: number, mayPublish: boolean, source: number, now: number): void {
-    const { table, featureLevel } = this.#state;
-    if (announce.left !== 0 || featureLevel < LEVELS.sharingDates) return;
+    const { table } = this.#state;
+    if (announce.left !== 0) return;
     const publication = mayPublish ? this.#publications.genuine(announce, source) : undefined;
     if (publication === undefined && swarm >= 0 && table.seedersOf(swarm) > 0) return;
     const isFirst = swarm < 0 || this.#newcomers.has(announce, source, now);

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { COUNTER } from '../base/counters.ts';
-import { LEVELS } from '../base/feature-levels.ts';
 import { MANY_PEERS } from '../base/sizes.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
@@ -14,8 +13,8 @@ import { RenewalFeed } from './renewal-feed.ts';
 const INTERVAL = 40;
 const MANY = MANY_PEERS + 1;
 
-async function withPeers(peers: number, featureLevel?: number) {
-  const master = new TestMaster({ intervalSeconds: INTERVAL, featureLevel });
+async function withPeers(peers: number) {
+  const master = new TestMaster({ intervalSeconds: INTERVAL });
   const log = master.slaveLog;
   const slave = new TrackerState(new ClusterClock(() => master.second * 1000));
   new Lifetimes({ log, state: slave, groups: new LogGroups(log, slave.clock), intervalSeconds: INTERVAL });
@@ -70,14 +69,4 @@ test('a small tracker logs every renewal, so that its tables show it', async () 
   const { renewAll, logged } = await withPeers(100);
   assert.deepEqual(await renewAll(), new Map([[ANSWER, 100]]));
   assert.equal(logged(), 100);
-});
-
-test('a large cluster with a member of release 0.7.0 logs every renewal, and keeps the times in its state hash', async () => {
-  const { master, slave, renewAll, logged } = await withPeers(MANY, LEVELS.presentClients);
-  const before = slave.stateHash;
-  await renewAll();
-  assert.equal(logged(), MANY);
-  assert.deepEqual(slave.takeovers, []);
-  assert.notEqual(slave.stateHash, before);
-  assert.equal(slave.stateHash, master.state.stateHash);
 });

@@ -4,10 +4,9 @@ import { MemoryLog } from '../../../test/harness/memory-log.ts';
 import { EVENT_NONE, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { DEFAULTS } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
-import { LEVELS } from '../base/feature-levels.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
-import { FORGET_AFTER_SECONDS, type SwarmTable, type SwarmTableLimits } from '../swarms/swarm-table.ts';
+import { FORGET_AFTER_SECONDS, type SwarmTableLimits } from '../swarms/swarm-table.ts';
 import { Announce } from './announce.ts';
 import { LogGroups } from './log-group.ts';
 import { DROP, PeerInfoSender, UNLISTED, WAIT } from './peer-info-sender.ts';
@@ -212,20 +211,4 @@ test('one address cannot fill a slow log', async () => {
   assert.equal(master.announce(HOME, 2, ++content), DROP);
   // Addresses that differ from HOME only in the last byte are never counted together with it here.
   for (let host = 2; host <= 200; host++) assert.equal(master.announce([192, 0, 2, host], 1, host), WAIT);
-});
-
-test('the master logs no more than releases 0.1.0 and 0.2.0 can hold while they may be members', () => {
-  const fillings: [readonly number[], (table: SwarmTable) => void][] = [
-    [HOME, ({ peers4 }) => Object.assign(peers4, { peers: 8_388_608 })],
-    [[0x20, 1, ...new Array(14).fill(1)], ({ peers6 }) => Object.assign(peers6, { peers: 2_097_152 })],
-    [HOME, ({ swarms }) => Object.defineProperty(swarms, 'size', { value: 4_194_304 })],
-  ];
-  for (const [ip, fill] of fillings) {
-    const master = new Master();
-    fill(master.state.table);
-    master.state.featureLevel = LEVELS.largeTable - 1;
-    assert.equal(master.announce(ip, 1, 1), DROP);
-    master.state.featureLevel = LEVELS.largeTable;
-    assert.equal(master.announce(ip, 1, 1), WAIT);
-  }
 });

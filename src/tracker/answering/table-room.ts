@@ -2,7 +2,7 @@ import type { MemoryLevel } from '../../cluster/replicated-log.ts';
 import { MANY_CONTENTS } from '../base/sizes.ts';
 import type { ServedState } from '../state/served-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
-import { limitsAt, type SwarmTableLimits } from '../swarms/swarm-table.ts';
+import { DEFAULT_LIMITS, type SwarmTableLimits } from '../swarms/swarm-table.ts';
 
 /** What keeps the cluster from taking new peers, apart from the limits of its table. */
 export interface Shortages {
@@ -24,12 +24,12 @@ export const NO_SHORTAGES: Shortages = {
 export class TableRoom {
   readonly #state: ServedState;
   readonly #shortages: Shortages;
-  readonly #fixedLimits: SwarmTableLimits | undefined;
+  readonly #limits: SwarmTableLimits;
 
-  constructor(state: ServedState, shortages: Shortages, limits?: SwarmTableLimits) {
+  constructor(state: ServedState, shortages: Shortages, limits: SwarmTableLimits = DEFAULT_LIMITS) {
     this.#state = state;
     this.#shortages = shortages;
-    this.#fixedLimits = limits;
+    this.#limits = limits;
   }
 
   /**
@@ -57,10 +57,6 @@ export class TableRoom {
 
   get #forSwarms(): number {
     return this.#limits.swarms - this.#state.table.swarms.size - UNDER_WAY_AT_MOST;
-  }
-
-  get #limits(): SwarmTableLimits {
-    return this.#fixedLimits ?? limitsAt(this.#state.featureLevel);
   }
 
   #limitOf(store: PeerStore): number {

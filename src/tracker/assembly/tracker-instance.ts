@@ -7,7 +7,6 @@ import type { Certificate } from '../../net/tls/certificate.ts';
 import type { WildcardWatch } from '../../net/wildcard-hosts.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { Logger } from '../../runtime/logger.ts';
-import { levelProblem } from '../answering/users/required-level.ts';
 import { dateOf, type TermStart } from '../base/calendar.ts';
 import type { Configuration, SourceLimits } from '../base/configuration.ts';
 import type { HandedConnection, WebSocketRequest } from '../base/connections.ts';
@@ -32,6 +31,7 @@ import {
 } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { findDelay, findObstacle, NO_ALLOW_LIST, NOT_PRIVATE, type Obstacle } from '../base/health.ts';
+import { levelProblem } from '../base/level-problem.ts';
 import type { Backup, Backups, BackupWish } from '../db-manager/backup/backups.ts';
 import { DumpCache, DumpThreads } from '../db-manager/dumps/dumps.ts';
 import { ContentsQueries } from '../db-manager/listing/contents-queries.ts';
@@ -390,7 +390,7 @@ export class TrackerInstance implements Tracker {
 
   #unixTimeMs(clusterSeconds: number): number {
     const ageMs = this.#parts.counters[GAUGE_CLUSTER_TIME_MS] - clusterSeconds * 1000;
-    // A master of release 0.8.0 keeps no calendar.
+    // A master of feature level 5 keeps no calendar.
     return dateOf(this.#termStarts, clusterSeconds) ?? Date.now() - ageMs;
   }
 

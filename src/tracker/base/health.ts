@@ -19,7 +19,7 @@ export interface Obstacle {
 
 export const NOT_PRIVATE: Obstacle = {
   code: 'NOT_PRIVATE',
-  message: 'this instance has --private, and its cluster is not private yet; upgrade the other members',
+  message: 'this instance has --private, and its cluster is not private yet',
 };
 
 export const NO_ALLOW_LIST: Obstacle = {

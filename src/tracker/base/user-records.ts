@@ -103,7 +103,7 @@ export interface PrivateChange {
 
 export interface ContentChange extends Patch<Omit<SiteContent, 'sha1'>> {
   readonly sha1: string;
-  /** These factors keep their values. A slave has filled them in only for an older master, see `forAnyMaster`. */
+  /** These factors keep their values. A slave has filled them in only for a master of feature level 5, see `forAnyMaster`. */
   readonly omitted?: readonly (keyof Factors)[];
 }
 

@@ -1,14 +1,13 @@
 import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
 import { Queue } from '../../runtime/queue.ts';
 import { AdmissionChanges, type AdmissionChangesOptions } from '../answering/admission/admission-changes.ts';
-import { downloadCountsProblem, raiseDownloadCounts } from '../answering/download-counts.ts';
+import { raiseDownloadCounts } from '../answering/download-counts.ts';
 import { readIndex } from '../answering/read-index.ts';
-import { forAnyMaster, omitsFactors } from '../answering/users/forwarded-change.ts';
 import { PrivateChanges } from '../answering/users/private-changes.ts';
-import { levelOf, levelProblem } from '../answering/users/required-level.ts';
 import type { AdmissionChange, ImportPlan, ImportResult } from '../base/admission.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { parseInfoHashList } from '../base/info-hash-list.ts';
+import { levelProblem } from '../base/level-problem.ts';
 import {
   type AdminRequest,
   bodyOf,
@@ -20,7 +19,8 @@ import {
 import type { PackedHashes } from '../base/packed-hashes.ts';
 import type { AppliedIndex } from '../state/applied-index.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
-import { importDuringUpgrade } from './import-during-upgrade.ts';
+import { forAnyMaster, omitsFactors } from './level-5/forwarded-change.ts';
+import { importDuringUpgrade } from './level-5/import-during-upgrade.ts';
 import { ListUploads } from './list-uploads.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
 
@@ -67,7 +67,7 @@ export class AdminRequests {
     if (request.type === 'import-list') return this.answer(request);
     const denied = request.type === 'change-admission' ? deniedBy(request.change) : [];
     if (denied.length === 0) return this.#askMaster(request);
-    // A master of the previous release would not bring these into force.
+    // A master of level 5 would not bring these into force.
     const { infoHashes } = parseInfoHashList(denied.join('\n'));
     return this.#importDuringUpgrade({ list: 'deny', action: 'add' }, infoHashes).then(done, refused);
   }
@@ -79,11 +79,6 @@ export class AdminRequests {
 
   async #askMaster(request: AdminRequest): Promise<Outcome> {
     if (this.#log.mayAnswer() || !this.#forwarder.canForward) return this.answer(request);
-    // A master of an earlier release cannot read these requests.
-    const problem =
-      (request.type === 'change-private' && levelProblem(this.#log.status, levelOf(request.change))) ||
-      (request.type === 'raise-downloads' && downloadCountsProblem(this.#log));
-    if (problem) return refused(problem);
     if (request.type !== 'change-private') return this.#forward(request);
     if (omitsFactors(request.change)) {
       const barrier = await this.#forward({ type: 'read-barrier' });

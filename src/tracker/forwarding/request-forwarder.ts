@@ -166,7 +166,7 @@ export class RequestForwarder {
     if (from !== this.#way.next && from !== this.#log.status.self) return;
     this.#way.heard();
     const stamp = bundle.findStamp();
-    const isCurrent = this.stamps.admitsReply(stamp);
+    const isCurrent = from === this.#log.status.self || this.stamps.admitsReply(stamp);
     while (bundle.left > 0) {
       bundle.read(this.#reply, 0);
       const { tag, family } = bundle;

@@ -18,12 +18,12 @@ export class WayStamps {
 
   /** Returns false if a reply belongs to a copy that this instance has replaced since. */
   admitsReply(stamp: WayStamp | undefined): boolean {
-    return stamp === undefined || isSameStamp(stamp, this.own);
+    return isSameStamp(stamp, this.own);
   }
 
   /** Returns false if this instance, as the master of `term`, must ignore a request. */
   admitsRequest(stamp: WayStamp | undefined, term: bigint): boolean {
-    if (stamp === undefined) return true;
+    if (stamp === undefined) return false;
     const { run, way } = stamp;
     // A slave that becomes the master answers its own copies.
     if (run === this.own.run || isBefore(stamp.term, shortTerm(term))) return false;

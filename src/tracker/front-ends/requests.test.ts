@@ -198,7 +198,7 @@ describe('a read barrier', () => {
     for (const { admin } of [master, slave]) assert.equal(problem(await admin.ask(barrier)).code, 'NOT_MASTER');
   });
 
-  test('travels in the form that masters of earlier releases know', () => {
+  test('travels as an empty change', () => {
     const sent = decodeRequest(encodeRequest(1, barrier));
     assert.deepEqual(sent.request, { type: 'change-admission', change: { list: 'allow' } });
   });

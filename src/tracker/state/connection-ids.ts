@@ -1,5 +1,4 @@
 import type { AddressFamily } from '../../net/address.ts';
-import { LEVELS } from '../base/feature-levels.ts';
 import { SipHash } from './siphash.ts';
 
 /**
@@ -8,8 +7,7 @@ import { SipHash } from './siphash.ts';
  * these and the address, with a key that all instances of the cluster share. An ID is therefore valid on every instance, for
  * VALID_SECONDS of cluster time.
  *
- * The 16 bits repeat every 18 hours. Each such period has a key of its own, so an ID never becomes valid again. Release 0.1.0 uses
- * the cluster's key for all periods. So do its successors until no member runs that release, since it may become the master.
+ * The 16 bits repeat every 18 hours. Each such period has a key of its own, so an ID never becomes valid again.
  */
 export class ConnectionIds {
   /** The last issued ID, as two signed words. */
@@ -22,8 +20,6 @@ export class ConnectionIds {
   /** For the latest even period and the latest odd one. `#periods` says which these are. */
   readonly #hashes: [SipHash, SipHash];
   readonly #periods: [number, number] = [-1, -1];
-  /** Until when IDs without a period are accepted, in seconds of cluster time. The previous master may have issued them. */
-  #formerUntil = -1;
 
   /** @param key 16 secret bytes */
   constructor(key: Uint8Array) {
@@ -36,32 +32,20 @@ export class ConnectionIds {
    * Issues an ID and stores it in `high` and `low`.
    * @param words the address at `at`: one or four 32-bit words in native byte order
    * @param now in seconds of cluster time
-   * @param level the cluster's feature level
    */
-  issue(family: AddressFamily, words: Int32Array, at: number, now: number, level: number): void {
-    const hash = level < LEVELS.datedConnectionIds ? this.#master : this.#hashAt(now);
+  issue(family: AddressFamily, words: Int32Array, at: number, now: number): void {
+    const hash = this.#hashAt(now);
     digest(hash, family, words, at, now & 0xffff);
     this.high = (now << 16) | (hash.high & 0xffff);
     this.low = hash.low;
   }
 
   /** Returns true if the ID (two signed words) was issued to this address at most VALID_SECONDS ago. */
-  isValid(
-    high: number,
-    low: number,
-    family: AddressFamily,
-    words: Int32Array,
-    at: number,
-    now: number,
-    level: number,
-  ): boolean {
-    // Only the master checks IDs, so the first call comes soon after this instance became the master.
-    if (this.#formerUntil < 0 || level < LEVELS.datedConnectionIds) this.#formerUntil = now + VALID_SECONDS;
+  isValid(high: number, low: number, family: AddressFamily, words: Int32Array, at: number, now: number): boolean {
     // Find the latest possible time of issue with the same low 16 bits.
     const age = ((now + MAX_AHEAD_SECONDS - (high >>> 16)) & 0xffff) - MAX_AHEAD_SECONDS;
     if (age > VALID_SECONDS) return false;
-    if (matches(this.#hashAt(now - age), high, low, family, words, at)) return true;
-    return now <= this.#formerUntil && matches(this.#master, high, low, family, words, at);
+    return matches(this.#hashAt(now - age), high, low, family, words, at);
   }
 
   /** Returns the hash with the key of the period that contains the time. */

@@ -1,4 +1,3 @@
-import { LEVELS } from '../base/feature-levels.ts';
 import type { SwarmTable } from '../swarms/swarm-table.ts';
 import type { ConnectionIds } from './connection-ids.ts';
 import { ContentAdmission } from './content-admission.ts';
@@ -7,8 +6,6 @@ import { ContentAdmission } from './content-admission.ts';
 export class ServedState {
   readonly table: SwarmTable;
   readonly admission: ContentAdmission;
-  /** The cluster's feature level, see feature-levels.ts. */
-  featureLevel: number = LEVELS.first;
   /** Undefined until the cluster has a secret. */
   connectionIds: ConnectionIds | undefined;
   /** The renewal of a peer that was last seen before this second must be committed before the reply, see answering/lifetimes.ts. */

@@ -36,7 +36,6 @@ export class SharedFacts {
     const { connectionIds, users } = state;
     state.table.memory.stamps.publish();
     this.#words[SECONDS] = state.clock.now() / 1000;
-    this.#words[LEVEL] = state.featureLevel;
     this.#words[CONFIRM_BEFORE] = state.confirmBefore;
     this.#words[IS_PRIVATE] = Number(users.isPrivate);
     this.#words[HOLDS_HTTP] = Number(holdsHttp);
@@ -62,9 +61,8 @@ export class SharedFacts {
     return this.#words[HOLDS_HTTP] === 1;
   }
 
-  /** Gives a reader's state the feature level, the master's takeover and the secret. */
+  /** Gives a reader's state the master's takeover and the secret. */
   update(state: ServedState): void {
-    state.featureLevel = this.#words[LEVEL];
     state.confirmBefore = this.#words[CONFIRM_BEFORE];
     const known = state.connectionIds?.key;
     for (let word = 0; word < KEY_WORDS; word++) {
@@ -75,6 +73,6 @@ export class SharedFacts {
   }
 }
 
-const [SECONDS, LEVEL, IS_PRIVATE, HOLDS_HTTP, CONFIRM_BEFORE] = [0, 1, 2, 3, 4];
-const WORDS = 5;
+const [SECONDS, IS_PRIVATE, HOLDS_HTTP, CONFIRM_BEFORE] = [0, 1, 2, 3];
+const WORDS = 4;
 const KEY_WORDS = 4;

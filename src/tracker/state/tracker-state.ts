@@ -1,5 +1,6 @@
 import type { StateMachine } from '../../cluster/replicated-log.ts';
 import type { AdmissionSummary } from '../base/admission.ts';
+import { cutoffAt, OP_EXPIRE } from '../base/log/old-operations.ts';
 import {
   ADDRESS_BYTES_4,
   ADDRESS_BYTES_6,
@@ -16,7 +17,6 @@ import {
   OP_CONTENT,
   OP_DOWNLOADS,
   OP_DRAFT,
-  OP_EXPIRE,
   OP_FORGET,
   OP_NETWORK,
   OP_PRIVATE,
@@ -211,7 +211,7 @@ export class TrackerState extends ServedState implements StateMachine {
     if (swarm < 0) return;
     if (batch[at] === OP_TOUCH) table.touch(swarm, store, this.#address, 0, now);
     else if (batch[at] === OP_STOP) table.remove(swarm, store, this.#address, 0, FOREVER, now);
-    else table.remove(swarm, store, this.#address, 0, view.getUint32(at + length - 4, true), now);
+    else table.remove(swarm, store, this.#address, 0, cutoffAt(view, at + PEER_ADDRESS + addressBytes), now);
   }
 
   #loadHash(batch: Uint8Array, at: number): void {

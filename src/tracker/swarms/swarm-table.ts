@@ -1,7 +1,6 @@
 import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
 import { VERSION_SWARM_END } from '../../bittorrent/version-swarm.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { LEVELS } from '../base/feature-levels.ts';
 import { whole } from './growing-array.ts';
 import { HASH_WORDS, InfoHashIndex } from './info-hash-index.ts';
 import { PeerStore } from './peer-store.ts';
@@ -22,7 +21,7 @@ export class SwarmTable {
   readonly peers6: PeerStore;
   readonly swarmsHash = new StateHash();
   readonly peersHash = new StateHash();
-  /** Also covers when the peers were last seen, as in releases up to 0.7.0. It means nothing after `PeerStore.renew`. */
+  /** Also covers when the peers were last seen. Members compare it until the log has the first TAKEOVERS. It means nothing after `PeerStore.renew`. */
   readonly timedPeersHash = new StateHash();
   /** The swarms that have peers, except those in which our peers only meet. */
   contentsWithPeers = 0;
@@ -240,14 +239,6 @@ const VERSION_END_WORDS = wordsOf(VERSION_SWARM_END);
 
 /** Maximum size of a table. The master enforces it, so that no replica runs out of room while applying the log. */
 export const DEFAULT_LIMITS: SwarmTableLimits = { swarms: 12 << 20, peers4: 40 << 20, peers6: 12 << 20 };
-
-/** The tables of releases 0.1.0 and 0.2.0 hold no more than this. */
-const EARLIER_LIMITS: SwarmTableLimits = { swarms: 4 << 20, peers4: 8 << 20, peers6: 2 << 20 };
-
-/** Returns what every member of a cluster with this feature level can hold. */
-export function limitsAt(featureLevel: number): SwarmTableLimits {
-  return featureLevel >= LEVELS.largeTable ? DEFAULT_LIMITS : EARLIER_LIMITS;
-}
 
 /** After this many seconds without peers the master removes a swarm, including its name and its number of downloads. */
 export const FORGET_AFTER_SECONDS = 24 * 3600;

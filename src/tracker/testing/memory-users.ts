@@ -13,6 +13,7 @@ import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { clientDigest } from '../state/users/peer-ids.ts';
 import { SwarmTable, type SwarmTableLimits } from '../swarms/swarm-table.ts';
+import { writeLevel3Report } from './write-old-operations.ts';
 
 /** The real parts of a private tracker on one thread, with its tables in memory. They are created when they are first used. */
 export class MemoryUsers implements PrivateApi {
@@ -62,9 +63,10 @@ export function reportOf({ client = 0, ...fields }: Partial<Report>): Report {
   return Object.assign(new Report(), usual, identity, fields);
 }
 
+/** A report with an empty peer ID becomes one of level 3. */
 export function batchOfReports(reports: readonly Partial<Report>[]): Uint8Array {
   const writer = new BatchWriter(256 * (reports.length + 1));
-  for (const fields of reports) writeReport(writer, reportOf(fields));
+  for (const fields of reports) (fields.peerId === '' ? writeLevel3Report : writeReport)(writer, reportOf(fields));
   return writer.take(0);
 }
 

@@ -1,6 +1,5 @@
 import type { TestContext } from 'node:test';
 import { hashPasskey } from '../answering/users/passkeys.ts';
-import { NEWEST_LEVEL } from '../base/feature-levels.ts';
 import { STATUS_DONE } from '../base/messages/forward-messages.ts';
 import type { PrivateChange } from '../base/user-records.ts';
 import { MemoryUsers } from './memory-users.ts';
@@ -14,17 +13,10 @@ export const ANSWERED = /^200 d8:complete/;
 export type Fields = Record<string, string | number>;
 
 /** A private cluster with the user ann, and tables that follow its log. Requests go to a slave. */
-export async function privateCluster(t: TestContext, level = NEWEST_LEVEL) {
+export async function privateCluster(t: TestContext) {
   const cluster = new TestCluster(t);
   const tables = new MemoryUsers();
   cluster.onCommit = tables.parts.apply;
-  const raiseTo = (featureLevel: number) => {
-    for (const { log, state } of cluster.instances) {
-      log.featureLevel = featureLevel;
-      state.featureLevel = featureLevel;
-    }
-  };
-  raiseTo(level);
   const slave = cluster.instances[1];
   const change = async (change: PrivateChange) => {
     const outcome = slave.service.admin.ask({ type: 'change-private', change });
@@ -52,5 +44,5 @@ export async function privateCluster(t: TestContext, level = NEWEST_LEVEL) {
     await cluster.settle();
     return reply.text;
   };
-  return { cluster, tables, slave, raiseTo, change, send, ask };
+  return { cluster, tables, slave, change, send, ask };
 }

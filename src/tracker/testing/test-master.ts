@@ -10,14 +10,12 @@ import { RenewalFeed } from '../answering/renewal-feed.ts';
 import { NO_SHORTAGES, TableRoom } from '../answering/table-room.ts';
 import { DEFAULTS } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
-import { NEWEST_LEVEL } from '../base/feature-levels.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import type { SwarmTableLimits } from '../swarms/swarm-table.ts';
 
 export interface TestMasterOptions {
   readonly intervalSeconds: number;
-  readonly featureLevel?: number;
   readonly limits?: SwarmTableLimits;
   /** How many turns the expiry needs to visit all swarms, whatever the interval is. */
   readonly sweepTurns?: number;
@@ -41,7 +39,7 @@ export class TestMaster {
   readonly #sweepTurns: number;
   readonly #announce = new Announce();
 
-  constructor({ intervalSeconds, featureLevel = NEWEST_LEVEL, limits, sweepTurns = 40 }: TestMasterOptions) {
+  constructor({ intervalSeconds, limits, sweepTurns = 40 }: TestMasterOptions) {
     const { state, counters } = this;
     const [log, slaveLog] = MemoryLog.cluster('master', 'slave');
     this.log = log;
@@ -53,7 +51,6 @@ export class TestMaster {
       state.apply(0n, batch);
       this.onCommit(batch);
     };
-    state.featureLevel = featureLevel;
     const groups = new LogGroups(log, state.clock, { admits: () => true, noteBacklog() {} });
     const feed = new RenewalFeed(log, state);
     const room = new TableRoom(state, { ...NO_SHORTAGES, memory: () => this.memory }, limits);

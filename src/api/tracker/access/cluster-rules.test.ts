@@ -130,7 +130,7 @@ test('the status names the instances whose rules differ, and reveals no token or
     [
       'the instances have different viewers (one and a / b)',
       'the instances have different admin tokens (one / a)',
-      "the cluster's rules of access do not apply at old, because of an older release",
+      "the cluster's rules of access do not apply at old, which cannot share them",
     ],
   );
   assert.ok(!reply.body.includes(digestOf('admin')) && !reply.body.includes('10.0.0.3'));

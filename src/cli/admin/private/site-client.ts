@@ -1,7 +1,6 @@
 import type { z } from 'zod';
 import { SiteSchema } from '../../../api/private-schemas.ts';
 import { MAX_PAGE } from '../../../api/schemas.ts';
-import type { CommandError } from '../../command-error.ts';
 import { printError } from '../../terminal/output.ts';
 import { askApi, askChange } from '../../tracker-client/api-client.ts';
 import { PATIENCE_MS, repeated } from '../../tracker-client/repeated.ts';
@@ -38,14 +37,8 @@ export class SiteClient {
     );
   }
 
-  async #ask<Answer>(send: (adminToken: string | undefined) => Promise<Answer>): Promise<Answer> {
-    try {
-      return await repeated(() => this.#access.ask(send));
-    } catch (thrown) {
-      const error = thrown as CommandError;
-      if (UNKNOWN_REQUEST.test(error.message)) error.message = OLD_INSTANCE;
-      throw error;
-    }
+  #ask<Answer>(send: (adminToken: string | undefined) => Promise<Answer>): Promise<Answer> {
+    return repeated(() => this.#access.ask(send));
   }
 }
 
@@ -55,7 +48,3 @@ export async function warnIfOpen(client: SiteClient): Promise<void> {
     'The tracker is open to all and counts nothing. To require passkeys, run `swarmkeeper site --mode private`.',
   );
 }
-
-/** What an instance says to a route or field that it does not know. */
-const UNKNOWN_REQUEST = /openapi\.json|no other fields than/;
-const OLD_INSTANCE = 'this instance runs an older release, which cannot do this; upgrade all instances of the cluster';

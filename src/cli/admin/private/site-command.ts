@@ -81,7 +81,7 @@ export function siteCommand() {
         maxDownloads: options.maxDownloads,
       };
       if (content !== undefined) {
-        // An instance of release 0.8.0 would reset a missing factor.
+        // An instance of feature level 5 would reset a missing factor.
         const before = await readContent(client, content);
         const changed = {
           sha1: content,
@@ -114,7 +114,7 @@ async function show(client: SiteClient, json: boolean): Promise<void> {
     printLine(`peers per content  ${site.peersPerContent || 'any number'}`);
     printLine(`max downloads      ${site.maxDownloads || 'any number'}`);
     printLine(`clients            ${site.clientPrefixes.join(', ') || 'all'}`);
-    printLine(`denied clients     ${site.deniedClientPrefixes?.join(', ') || 'none'}`);
+    printLine(`denied clients     ${site.deniedClientPrefixes.join(', ') || 'none'}`);
   }
   const pages = await Array.fromAsync(client.pages('site/contents', FactorsPageSchema));
   for (const content of pages.flatMap(({ contents }) => contents)) {
@@ -151,7 +151,7 @@ async function remove(client: SiteClient, sha1: string, reason: string | undefin
   if (mode !== 'allow' && (await readContent(client, sha1))?.removalReason === undefined) {
     throw new CommandError(
       'OLD_MEMBERS',
-      `${sha1} is still served, because this instance runs an older release; upgrade all instances, then remove it again`,
+      `${sha1} is still served, because this instance lacks feature level 6; upgrade all instances, then remove it again`,
     );
   }
   if (!json) printLine(`Removed ${sha1}. Its clients are refused from now on.`);

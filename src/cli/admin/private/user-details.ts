@@ -2,23 +2,15 @@
 
 import { type Client, ClientsSchema, type TotalsChange, UserDetailSchema } from '../../../api/private-schemas.ts';
 import { CommandError } from '../../command-error.ts';
-import { printError, printJson, printLine } from '../../terminal/output.ts';
-import { mayPass } from '../../tracker-client/repeated.ts';
+import { printJson, printLine } from '../../terminal/output.ts';
 import type { SiteClient } from './site-client.ts';
 import { clientLines, implausibleOf, totalsLines, userLines } from './user-lines.ts';
 
 export async function showUser(site: SiteClient, id: string, json: boolean): Promise<void> {
   const user = await readUser(site, id);
-  let problem: CommandError | undefined;
-  // Clusters with members of release 0.3.0 have only the totals.
-  const clients = await readClients(site, id).catch((error: CommandError) => {
-    if (error.code === 'UNREACHABLE' || mayPass(error)) throw error;
-    problem = error;
-    return null;
-  });
+  const clients = await readClients(site, id);
   if (json) {
-    const clientsProblem = problem && { code: problem.code, message: problem.message };
-    printJson({ event: 'user', ...user, clients, clientsProblem });
+    printJson({ event: 'user', ...user, clients });
     return;
   }
   const parts = [
@@ -27,10 +19,9 @@ export async function showUser(site: SiteClient, id: string, json: boolean): Pro
     implausibleOf(user) !== '' && [
       'Implausible bytes are not credited: the counters grew faster than any link could carry.',
     ],
-    clients !== null && clientLines(clients),
+    clientLines(clients),
   ];
   for (const line of parts.flatMap((lines) => (lines ? ['', ...lines] : [])).slice(1)) printLine(line);
-  if (problem) printError(`The present clients are not shown: ${problem.message}`);
 }
 
 /** Replaces totals or factors of one user in one content, and prints the result. */

@@ -69,7 +69,7 @@ export function implausibleOf({ implausibleUpload: up, implausibleDownload: down
 
 /** Names whatever differs from an ordinary user. */
 export function rulesOf(user: User): string {
-  const { expiresAt, peersPerContent, maxDownloads = null } = user;
+  const { expiresAt, peersPerContent, maxDownloads } = user;
   const rules = [
     !user.isEnabled && 'disabled',
     !user.hasPasskey && 'no passkey',
@@ -82,6 +82,6 @@ export function rulesOf(user: User): string {
   return rules.filter(Boolean).join(', ');
 }
 
-function factorsOf({ uploadFactor: up = 1, downloadFactor: down = 1 }: Factors): string {
+function factorsOf({ uploadFactor: up, downloadFactor: down }: Factors): string {
   return [up !== 1 && `upload x${up}`, down !== 1 && `download x${down}`].filter(Boolean).join(', ');
 }

@@ -69,7 +69,7 @@ function lastUpIn(folders: readonly string[]): Launch | undefined {
 
 function refuseBesideOtherData({ folder, hasCluster }: PlainUp): void {
   const found = `To found a new cluster instead, run \`${formatCommand([programName(), 'up', '--lan', '--data', folder])}\` with your other options`;
-  // Releases before 0.6.0 do not remember their start, and neither does an instance that has never reached its cluster.
+  // A data folder may lack the record of its start, for example if its instance has never reached its cluster.
   const used = withChildren(folder).find(hasInstances);
   if (used !== undefined) {
     throw new CommandError(

@@ -35,6 +35,7 @@ interface Member {
 export class Stage {
   private readonly members = new Map<string, Member>();
   /** The election timeout of each member that has its own, from its next start. */
+  private leastLevel = FIRST_LEVEL;
   private readonly timeouts = new Map<string, number>();
   /** Members with the commit rule `all`, from their next start. */
   private readonly waitingForAll = new Set<string>();
@@ -116,6 +117,9 @@ export class Stage {
       case 'timeouts':
         // Such as `a=5000 b=300`.
         for (const word of words) this.timeouts.set(word.split('=')[0], Number(word.split('=')[1]));
+        return;
+      case 'least-level':
+        this.leastLevel = Number(words[0]);
         return;
       case 'commit-all':
         for (const id of words) this.waitingForAll.add(id);
@@ -305,6 +309,7 @@ export class Stage {
       random: () => Math.min(0.99, rank * 0.3),
       timing: { graceMs: graceOf(this.timeouts.get(member.id)), ...this.timing },
       commit: this.waitingForAll.has(member.id) ? 'all' : 'majority',
+      leastLevel: this.leastLevel,
       limits: this.limits,
       concerns: this.concerns,
     });

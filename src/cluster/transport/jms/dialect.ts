@@ -6,7 +6,7 @@ export interface Dialect {
   readonly queue?: (name: string) => string;
 }
 
-/** The exchange of RabbitMQ behind `/topic/NAME`, where members of release 0.2.0 meet. */
+/** The exchange of RabbitMQ behind `/topic/NAME`. The members meet there. */
 export const EXCHANGE = 'amq.topic';
 
 /** @param properties what the broker says about itself when it accepts a connection */

@@ -5,7 +5,7 @@ import { MalformedError, WireReader, WireWriter } from '../wire.ts';
 import { MAX_HANDSHAKE_BYTES } from './bounds.ts';
 
 /**
- * The transport's own frames. Kinds up to MAX_KIND are messages. Release 0.1.0 ignores the kinds from there to 239.
+ * The transport's own frames. Kinds up to MAX_KIND are messages.
  *
  * | frame     | from -> to         | purpose                                                                          |
  * |-----------|--------------------|----------------------------------------------------------------------------------|

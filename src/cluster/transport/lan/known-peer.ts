@@ -69,8 +69,6 @@ export class KnownPeer implements Peer {
   heardAt: number;
   /** The peer has said that multicast reaches it. Otherwise it needs unicast datagrams. */
   hearsMulticast = false;
-  /** The peer says what reaches it. Release 0.1.0 does not. */
-  saidReach = false;
   /**
    * The address that provably leads to the peer: it was dialed there, or it dialed from there. Only there can a refused connection
    * prove its death. Behind NAT, its address may belong to another machine of this network.
@@ -103,11 +101,6 @@ export class KnownPeer implements Peer {
   get connection(): MemberConnection {
     const hears = this.link !== null && performance.now() - this.link.multicastAt < MULTICAST_LOST_MS;
     return hears || this.hearsMulticast ? 'multicast' : 'unicast';
-  }
-
-  heardReach(multicast: boolean): void {
-    this.saidReach = true;
-    this.hearsMulticast = multicast;
   }
 
   get address(): string {

@@ -387,7 +387,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
         raiseWindows(link, decodePulse(body));
         this.#listener?.pulse(peer);
       } else if (kind === COPY) this.#copied(peer, link, body);
-      else if (kind === REACH) peer.heardReach(decodeReach(body));
+      else if (kind === REACH) peer.hearsMulticast = decodeReach(body);
       else if (kind === MEMBERS) {
         for (const card of decodeMembers(body)) {
           // A member that introduces a dead peer has not noticed its death yet.
@@ -529,8 +529,6 @@ class LanTransport implements MemberTransport, IntroductionsHost {
         link.isStranded = false;
         link.strandedTicks = 0;
       } else if (now - link.multicastAt > MULTICAST_LOST_MS) this.#tellReach(link, false);
-      // Release 0.1.0 does not say what reaches it, and has no other way than multicast.
-      if (!peer.saidReach && now - link.since > MULTICAST_LOST_MS) peer.hearsMulticast = true;
       if (now - connection.sentAt >= PULSE_MS && connection.queuedBytes === 0) {
         connection.send(PULSE, encodePulse(this.#seal.counter));
       }

@@ -157,7 +157,7 @@ export class MemberStreams {
 }
 
 const NO_HALF_OPEN = { allowHalfOpen: false } as const;
-/** Stands for the key with which the acceptor sends. An instance with one key offers this name, the only one that 0.4.0 knows. */
+/** Stands for the key with which the acceptor sends. An instance with one key offers only this name. */
 const IDENTITY = 'swarmkeeper member';
 /**
  * There are no certificates, so none are trusted. A pre-shared key that names no hash allows only suites with SHA-256 (RFC 8446

@@ -52,12 +52,6 @@ describe('a removed content', () => {
     const { contents } = await tables.ask('factors', { limit: 9 });
     assert.deepEqual(contents, [{ sha1: SHA1_A, uploadFactor: 1, downloadFactor: 1, secondHash: SHA1_B }]);
   });
-
-  it('is an error at a feature level that could not store it', async (t) => {
-    const { change, ask } = await privateCluster(t, 3);
-    await assert.rejects(change({ removeContents: [SHA1_A] }));
-    assert.match(await ask(), ANSWERED);
-  });
 });
 
 describe('a factor that a change leaves out', () => {

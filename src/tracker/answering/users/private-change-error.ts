@@ -2,7 +2,7 @@ import { CodedError } from '../../../runtime/coded-error.ts';
 
 /** A change was refused as a whole. */
 export class PrivateChangeError extends CodedError<
-  'NOT_MASTER' | 'OLD_MEMBERS' | 'PASSKEY_TAKEN' | 'HASH_TAKEN' | 'NO_USER' | 'TOO_MANY_USERS' | 'OVERLOADED'
+  'PASSKEY_TAKEN' | 'HASH_TAKEN' | 'NO_USER' | 'TOO_MANY_USERS' | 'OVERLOADED'
 > {
   override readonly name = 'PrivateChangeError';
 }

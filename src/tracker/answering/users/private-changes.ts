@@ -2,7 +2,6 @@ import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { NotMasterError, type ReplicatedLog } from '../../../cluster/replicated-log.ts';
 import type { Queue } from '../../../runtime/queue.ts';
 import { AdmissionError, MAX_LISTED } from '../../base/admission.ts';
-import { LEVELS } from '../../base/feature-levels.ts';
 import {
   ADMISSION_ALLOW,
   ADMISSION_OPERATION_BYTES,
@@ -11,7 +10,7 @@ import {
   OP_ADMISSION_ADD,
   OP_ADMISSION_REMOVE,
 } from '../../base/log/operations.ts';
-import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE, newFeedId } from '../../base/log/private-operations.ts';
+import { encodeChange, newFeedId } from '../../base/log/private-operations.ts';
 import type { PrivateChange } from '../../base/user-records.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { requireRoom } from '../admission/list-difference.ts';
@@ -19,7 +18,6 @@ import type { LogGroups } from '../log-group.ts';
 import { changedContents, changedUsers, checkedPair, checkedTotals, patched } from './changed-records.ts';
 import { Departures } from './departures.ts';
 import { PrivateChangeError } from './private-change-error.ts';
-import { levelOf, levelProblem } from './required-level.ts';
 
 const MAX_WAITING = 64;
 
@@ -55,18 +53,16 @@ export class PrivateChanges {
 
   async #make(change: PrivateChange): Promise<bigint> {
     if (change.removeClients !== undefined) {
-      this.#requireMaster(change);
+      this.#requireMaster();
       await this.#departures.remove(checkedPair(this.#state.users, change.removeClients), this.#state.users.contents);
     }
-    this.#requireMaster(change);
+    this.#requireMaster();
     return this.#log.propose(this.#batchOf(change));
   }
 
-  #requireMaster(change: PrivateChange): void {
+  #requireMaster(): void {
     // Without the lease, the state may lack changes.
     if (!this.#log.mayAnswer()) throw new NotMasterError(this.#log.status.master);
-    const problem = levelProblem(this.#log.status, levelOf(change));
-    if (problem) throw problem;
   }
 
   #batchOf(change: PrivateChange): Uint8Array {
@@ -79,18 +75,14 @@ export class PrivateChanges {
         `a cluster remembers at most ${MAX_LISTED} removed info-hashes; use the allow-list`,
       );
     }
-    const isLevel3 = this.#log.status.featureLevel < LEVELS.presentClients && !users.hasLevel4;
-    const operation = encodeChange(
-      {
-        site: patched(users.site, change.site ?? {}),
-        removeUsers: change.removeUsers ?? [],
-        users: changedUsers(users, change),
-        contents,
-        totals: (change.totals ?? []).flatMap((each) => checkedTotals(users, each)),
-        feedId: newFeedId(),
-      },
-      isLevel3 ? KIND_LEVEL_3_CHANGE : KIND_CHANGE,
-    );
+    const operation = encodeChange({
+      site: patched(users.site, change.site ?? {}),
+      removeUsers: change.removeUsers ?? [],
+      users: changedUsers(users, change),
+      contents,
+      totals: (change.totals ?? []).flatMap((each) => checkedTotals(users, each)),
+      feedId: newFeedId(),
+    });
     const admissions = (listed.length + unlisted.length) * ADMISSION_OPERATION_BYTES;
     const writer = new BatchWriter(MAX_OPERATION_BYTES + operation.length + admissions);
     writer.encoded(operation, operation.length);

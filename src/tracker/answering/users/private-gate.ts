@@ -4,7 +4,6 @@ import type { TargetParser } from '../../../bittorrent/tracker-target.ts';
 import type { ReplicatedLog } from '../../../cluster/replicated-log.ts';
 import type { ServingSettings } from '../../base/configuration.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
-import { LEVELS } from '../../base/feature-levels.ts';
 import { ADDRESS_BYTES_4, ADDRESS_BYTES_6 } from '../../base/log/operations.ts';
 import { putText, Report, textOf, writeReport } from '../../base/log/reports.ts';
 import type { Site, User } from '../../base/user-records.ts';
@@ -16,7 +15,6 @@ import type { Announce } from '../announce.ts';
 import type { LogGroups } from '../log-group.ts';
 import { DROP, type PeerInfoSender, REFUSED, WAIT } from '../peer-info-sender.ts';
 import { Departures } from './departures.ts';
-import { lowerToLevel3 } from './lower-report.ts';
 import { hashPasskey } from './passkeys.ts';
 import * as refusals from './refusals.ts';
 
@@ -81,11 +79,9 @@ export class PrivateGate {
     if (sender.isBlocked(announce)) return this.#refuse(NETWORK_BLOCKED);
     const report = this.#reportOf(user, announce, traffic, now);
     if (!state.admission.admits(announce.infoHashWords, 0)) return this.#refuseContent(report);
-    const isLevel3 = state.featureLevel < LEVELS.presentClients && !users.hasLevel4;
-    const outranked = isLevel3 ? undefined : this.#chooseContent(report);
-    if (isLevel3) lowerToLevel3(report, announce);
+    const outranked = this.#chooseContent(report);
     // A client may always leave, so that its last bytes count.
-    const refusal = announce.event === EVENT_STOPPED ? undefined : this.#brokenRule(user, announce, report, isLevel3);
+    const refusal = announce.event === EVENT_STOPPED ? undefined : this.#brokenRule(user, announce, report);
     if (refusal !== undefined) return this.#refuse(refusal);
     if (tablesAreBehind() || users.clients.isFullFor(report)) {
       counters[COUNTER.refusedWhileFull]++;
@@ -93,16 +89,12 @@ export class PrivateGate {
     }
     if (!this.#takeTurn(user)) return this.#drop();
     if (sender.receive(announce, now) === DROP) return DROP;
-    if (!isLevel3) {
-      if (outranked !== undefined && !this.#departures.write(outranked)) return this.#drop();
-      for (const leaving of users.clients.displacedBy(report))
-        if (!this.#departures.write(leaving)) return this.#drop();
-    }
+    if (outranked !== undefined && !this.#departures.write(outranked)) return this.#drop();
+    for (const leaving of users.clients.displacedBy(report)) if (!this.#departures.write(leaving)) return this.#drop();
     if (!groups.hasRoom) return this.#drop();
     writeReport(groups.writer, report);
     counters[COUNTER.reportsLogged]++;
-    if (!isLevel3) users.clients.expect(report);
-    else if (users.limitOf(user) > 0) users.limitedClients.note(report);
+    users.clients.expect(report);
     return WAIT;
   }
 
@@ -123,7 +115,6 @@ export class PrivateGate {
   turn(): void {
     const { state, log, tablesAreBehind } = this.#options;
     const now = Math.floor(state.clock.now() / 1000);
-    state.users.limitedClients.sweep(now);
     this.#departures.turn(now, log.mayAnswer() && !tablesAreBehind());
   }
 
@@ -179,13 +170,13 @@ export class PrivateGate {
     return users.contents.ownerOf(other) === one || (isListed(one) && !isListed(other));
   }
 
-  #brokenRule(user: User, announce: Announce, report: Report, isLevel3: boolean): string | undefined {
+  #brokenRule(user: User, announce: Announce, report: Report): string | undefined {
     const { users } = this.#options.state;
     if (!isAllowedClient(announce.peerId, users.site)) return refusals.WRONG_CLIENT;
     if (!user.mayLeech && !report.isSeeder) return refusals.NO_LEECHING;
-    if (!isLevel3 && !users.clients.hasRoomFor(report)) return refusals.TOO_MANY_TORRENTS;
+    if (!users.clients.hasRoomFor(report)) return refusals.TOO_MANY_TORRENTS;
     const limit = users.limitOf(user);
-    if (limit > 0 && (isLevel3 ? users.limitedClients : users.clients).othersBeside(report) >= limit) {
+    if (limit > 0 && users.clients.othersBeside(report) >= limit) {
       return refusals.tooManyClients(limit);
     }
     const downloads = report.isSeeder ? 0 : (user.maxDownloads ?? users.site.maxDownloads);

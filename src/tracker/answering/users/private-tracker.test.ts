@@ -5,10 +5,10 @@ import { otherMember } from '../../../../test/harness/memory-tracker.ts';
 import { EVENT_STARTED, encodeScrapeRequest } from '../../../bittorrent/bep15.ts';
 import { encodeUrlData } from '../../../bittorrent/bep41.ts';
 import { COUNTER } from '../../base/counters.ts';
+import { levelProblem } from '../../base/level-problem.ts';
 import { ANSWERED, ann, KEY, privateCluster } from '../../testing/private-cluster.ts';
 import { CLIENT } from '../../testing/test-cluster.ts';
 import { hashPasskey } from './passkeys.ts';
-import { levelProblem } from './required-level.ts';
 
 const OTHER_KEY = 'f'.repeat(32);
 
@@ -80,31 +80,30 @@ describe('a private tracker', () => {
     assert.match(await ask({ event: 'stopped' }), ANSWERED);
   });
 
-  for (const level of [3, 4])
-    it(`limits the clients of a user in a content, also if they arrive together or the master changes, at level ${level}`, async (t) => {
-      const { cluster, change, send, ask } = await privateCluster(t, level);
-      const client = (port: number, id = port) => ({ port, peer_id: String(id).repeat(20) });
-      const tooMany = /only 2 clients at a time/;
-      await change({ site: { peersPerContent: 2 } });
-      const replies = [1, 2, 3].map((port) => send(client(port)));
-      await cluster.settle();
-      assert.deepEqual(
-        replies.map(({ text }) => tooMany.test(text)),
-        [false, false, true],
-      );
-      cluster.elect(cluster.instances[2]);
-      assert.match(await ask(client(3)), tooMany);
-      assert.match(await ask({ ...client(3), info_hash: 'b'.repeat(20) }), ANSWERED);
-      assert.match(await ask(client(9, 1)), ANSWERED, 'the same client at another address');
-      assert.match(await ask(client(2, 7)), ANSWERED, 'a client that has crashed and returns with another peer ID');
-      await ask({ ...client(9, 1), event: 'stopped' });
-      assert.match(await ask(client(3)), ANSWERED);
-      assert.match(await ask(client(4)), tooMany);
-      await cluster.pass(1_201_000);
-      assert.match(await ask(client(4)), ANSWERED, 'silent clients lose their places');
-      await change({ users: [{ id: 'ann', peersPerContent: 1 }] });
-      assert.match(await ask(client(5)), /only 1 client at a time/);
-    });
+  it('limits the clients of a user in a content, also if they arrive together or the master changes', async (t) => {
+    const { cluster, change, send, ask } = await privateCluster(t);
+    const client = (port: number, id = port) => ({ port, peer_id: String(id).repeat(20) });
+    const tooMany = /only 2 clients at a time/;
+    await change({ site: { peersPerContent: 2 } });
+    const replies = [1, 2, 3].map((port) => send(client(port)));
+    await cluster.settle();
+    assert.deepEqual(
+      replies.map(({ text }) => tooMany.test(text)),
+      [false, false, true],
+    );
+    cluster.elect(cluster.instances[2]);
+    assert.match(await ask(client(3)), tooMany);
+    assert.match(await ask({ ...client(3), info_hash: 'b'.repeat(20) }), ANSWERED);
+    assert.match(await ask(client(9, 1)), ANSWERED, 'the same client at another address');
+    assert.match(await ask(client(2, 7)), ANSWERED, 'a client that has crashed and returns with another peer ID');
+    await ask({ ...client(9, 1), event: 'stopped' });
+    assert.match(await ask(client(3)), ANSWERED);
+    assert.match(await ask(client(4)), tooMany);
+    await cluster.pass(1_201_000);
+    assert.match(await ask(client(4)), ANSWERED, 'silent clients lose their places');
+    await change({ users: [{ id: 'ann', peersPerContent: 1 }] });
+    assert.match(await ask(client(5)), /only 1 client at a time/);
+  });
 
   it('refuses a whole change that would give two users one passkey, and lets users swap theirs', async (t) => {
     const { cluster, change } = await privateCluster(t);
@@ -167,8 +166,8 @@ it('an instance that must be private neither answers nor forwards while its clus
 it('below its feature level, a change is refused if a member may be old, and otherwise only delayed', () => {
   const codeOf = (...levels: (number | undefined)[]) => {
     const members = levels.map((supportedLevel) => otherMember({ supportedLevel }));
-    const problem = levelProblem({ featureLevel: 2, master: 'one', members } as never, 3);
+    const problem = levelProblem({ featureLevel: 5, master: 'one', members } as never, 6);
     return (problem as { code?: string }).code;
   };
-  assert.deepEqual([codeOf(3, 2), codeOf(3, undefined), codeOf(3, 3)], ['OLD_MEMBERS', 'OLD_MEMBERS', 'NOT_MASTER']);
+  assert.deepEqual([codeOf(6, 5), codeOf(6, undefined), codeOf(6, 6)], ['OLD_MEMBERS', 'OLD_MEMBERS', 'NOT_MASTER']);
 });

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { writeExpire } from '../../testing/write-old-operations.ts';
+import { OP_EXPIRE } from './old-operations.ts';
 import {
   BATCH_HEADER_BYTES,
   BATCH_VERSION,
@@ -15,7 +17,6 @@ import {
   OP_ADMISSION_REMOVE,
   OP_ANNOUNCE,
   OP_CONTENT,
-  OP_EXPIRE,
   OP_FORGET,
   OP_SECRET,
   OP_STOP,
@@ -39,8 +40,8 @@ function everyOperation(): Uint8Array {
   writer.peer(OP_TOUCH, FLAG_IPV6, HASH, 0, IPV6, 0, 7);
   writer.stop(0, HASH, 0, IPV4, 0);
   writer.stop(FLAG_IPV6, HASH, 0, IPV6, 0);
-  writer.expire(0, HASH, 0, IPV4, 0, 0xffff_fffe);
-  writer.expire(FLAG_IPV6, HASH, 0, IPV6, 0, 5);
+  writeExpire(writer, HASH, IPV4, 0xffff_fffe);
+  writeExpire(writer, HASH, IPV6, 5);
   writer.content(HASH, 0, 2 ** 40, new TextEncoder().encode('Größe'));
   writer.content(HASH, 0, -1, new Uint8Array(MAX_NAME_BYTES));
   writer.forget(HASH, 0);

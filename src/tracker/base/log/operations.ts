@@ -10,7 +10,6 @@
  * ANNOUNCE         flags 1, info-hash 20, address 6 or 18, left 8   adds the peer or changes its state
  * TOUCH            flags 1, info-hash 20, address 6 or 18, left 8   marks an existing peer as seen; never adds one
  * STOP             flags 1, info-hash 20, address 6 or 18           removes the peer
- * EXPIRE           flags 1, info-hash 20, address 6 or 18, cutoff 4 removes the peer if it was last seen by `cutoff`
  * CONTENT          info-hash 20, size 8, name length 1, name        names the content if it has no name yet
  * FORGET           info-hash 20                                     drops a swarm without peers
  * ADMISSION_MODE   mode 1                                           open, allow-list or deny-list
@@ -26,14 +25,15 @@
  * NETWORK          blocked 1, length 1, the network as text         blocks a network, or unblocks it
  * ```
  *
- * Release 0.1.0 stops when it reads SHARED or an operation that is not in this list. Write a new one only from a new
- * feature level on, see feature-levels.ts.
+ * A stored log may also have those of old-operations.ts. A program stops at an operation that it does not know, so write a new one
+ * only from a new feature level on, see feature-levels.ts.
  *
- * Sizes are float64 (exact to 2^53; `left` beyond that is clamped). Cutoffs and times are seconds of cluster time.
+ * Sizes are float64 (exact to 2^53; `left` beyond that is clamped). Times are seconds of cluster time.
  */
 
 import { PATH_KEY_BYTES, PUBLICATION_SIGNATURE } from '../../../bittorrent/publication.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
+import { CUTOFF_BYTES, OP_EXPIRE } from './old-operations.ts';
 
 export const BATCH_VERSION = 1;
 /** version 1, reserved 7 (zero), cluster time 8 (float64 milliseconds). */
@@ -42,7 +42,6 @@ export const BATCH_HEADER_BYTES = 16;
 export const OP_ANNOUNCE = 1;
 export const OP_TOUCH = 2;
 export const OP_STOP = 3;
-export const OP_EXPIRE = 4;
 export const OP_CONTENT = 5;
 export const OP_FORGET = 6;
 export const OP_ADMISSION_MODE = 7;
@@ -180,20 +179,6 @@ export class BatchWriter {
 
   stop(flags: number, infoHash: Uint8Array, hashAt: number, address: Uint8Array, addressAt: number): void {
     this.#peerHead(OP_STOP, flags, infoHash, hashAt, address, addressAt);
-  }
-
-  /** @param cutoff in seconds of cluster time; the peer is removed only if it has not been seen since */
-  expire(
-    flags: number,
-    infoHash: Uint8Array,
-    hashAt: number,
-    address: Uint8Array,
-    addressAt: number,
-    cutoff: number,
-  ): void {
-    this.#peerHead(OP_EXPIRE, flags, infoHash, hashAt, address, addressAt);
-    this.#view.setUint32(this.#length, cutoff, true);
-    this.#length += 4;
   }
 
   /** @param name UTF-8, at most MAX_NAME_BYTES */
@@ -341,7 +326,7 @@ function lengthByCode(batch: Uint8Array, at: number): number {
     case OP_STOP:
       return PEER_ADDRESS + addressBytes;
     case OP_EXPIRE:
-      return PEER_ADDRESS + addressBytes + 4;
+      return PEER_ADDRESS + addressBytes + CUTOFF_BYTES;
     case OP_CONTENT:
       return 30 + (batch[at + 29] ?? 0);
     case OP_FORGET:
@@ -369,6 +354,11 @@ function lengthByCode(batch: Uint8Array, at: number): number {
     default:
       throw new BatchError(`operation ${batch[at]} at byte ${at} is unknown to this version; upgrade the program`);
   }
+}
+
+/** Whether operations with this code have the fields of a peer: flags, info-hash and address. */
+export function isOnPeer(code: number): boolean {
+  return code <= OP_EXPIRE;
 }
 
 /** Returns the times of the operation TAKEOVERS at `at`. */

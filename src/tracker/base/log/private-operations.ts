@@ -4,19 +4,10 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import {
-  CORRECTABLE,
-  NEW_SITE,
-  NEW_USER,
-  type Site,
-  type SiteContent,
-  type TotalsChange,
-  type User,
-} from '../user-records.ts';
+import { CORRECTABLE, type Site, type SiteContent, type TotalsChange, type User } from '../user-records.ts';
+import { completeChange, KIND_LEVEL_3_CHANGE, KIND_LEVEL_3_REPORT } from './old-operations.ts';
 import { BatchError, OP_PRIVATE, PRIVATE_HEAD_BYTES } from './operations.ts';
 
-export const KIND_LEVEL_3_REPORT = 1;
-export const KIND_LEVEL_3_CHANGE = 2;
 export const KIND_REPORT = 3;
 export const KIND_CHANGE = 4;
 export const KIND_DEPARTURE = 5;
@@ -41,31 +32,35 @@ export interface LoggedChange {
   readonly feedId: string;
 }
 
-/** Returns true if the operation at `at` is one that members of level 3 can read. */
-export function isOfLevel3(batch: Uint8Array, at: number): boolean {
-  return batch[at + KIND] <= KIND_LEVEL_3_CHANGE;
-}
-
-/** Returns the whole operation, for `BatchWriter.encoded`. Release 0.3.0 ignores the fields that it does not know. */
-export function encodeChange(change: LoggedChange, kind: typeof KIND_CHANGE | typeof KIND_LEVEL_3_CHANGE): Uint8Array {
+/** Returns the whole operation, for `BatchWriter.encoded`. */
+export function encodeChange(change: LoggedChange): Uint8Array {
   const operation = Buffer.concat([Buffer.alloc(PRIVATE_HEAD_BYTES), Buffer.from(JSON.stringify(change))]);
   operation[0] = OP_PRIVATE;
-  operation[KIND] = kind;
+  operation[KIND] = KIND_CHANGE;
   operation.writeUint32LE(operation.length, LENGTH);
   return operation;
 }
 
-/** Reads a change of either kind. @throws {BatchError} also for a kind that is unknown */
-export function readChange(batch: Uint8Array, at: number): LoggedChange {
+export function isChangeAt(batch: Uint8Array, at: number): boolean {
+  return batch[at + KIND] === KIND_CHANGE || batch[at + KIND] === KIND_LEVEL_3_CHANGE;
+}
+
+/** Whether the operation at `at` is a report or a departure. */
+export function isOfClientAt(batch: Uint8Array, at: number): boolean {
   const kind = batch[at + KIND];
+  return kind === KIND_REPORT || kind === KIND_DEPARTURE || kind === KIND_LEVEL_3_REPORT;
+}
+
+/** Reads a change. @throws {BatchError} also for a kind that is unknown */
+export function readChange(batch: Uint8Array, at: number): LoggedChange {
   let change: LoggedChange;
   try {
     change = JSON.parse(new TextDecoder().decode(batch.subarray(at + PRIVATE_HEAD_BYTES, at + lengthOf(batch, at))));
-    if (kind === KIND_LEVEL_3_CHANGE) change = withNewFields(change);
+    if (batch[at + KIND] === KIND_LEVEL_3_CHANGE) change = completeChange(change) as LoggedChange;
   } catch {
     throw unreadable(at);
   }
-  if ((kind !== KIND_CHANGE && kind !== KIND_LEVEL_3_CHANGE) || !isChange(change)) throw unreadable(at);
+  if (!isChangeAt(batch, at) || !isChange(change)) throw unreadable(at);
   return change;
 }
 
@@ -76,17 +71,6 @@ export function lengthOf(batch: Uint8Array, at: number): number {
 
 export function unreadable(at: number): BatchError {
   return new BatchError(`the private operation at byte ${at} is unknown to this version; upgrade the program`);
-}
-
-function withNewFields(change: LoggedChange): LoggedChange {
-  const { deniedClientPrefixes, maxDownloads } = NEW_SITE;
-  return {
-    ...change,
-    site: { ...change.site, deniedClientPrefixes, maxDownloads },
-    users: change.users.map((user) => ({ ...user, maxDownloads: NEW_USER.maxDownloads })),
-    contents: change.contents.map((content) => ({ ...content, secondHash: null, removalReason: null })),
-    totals: [],
-  };
 }
 
 // Checked without zod, which the threads that apply the log would otherwise have to load.

@@ -1,29 +1,20 @@
 /**
  * Reports and departures: the kinds of the operation PRIVATE that concern one client.
  *
- * | kind           | fields                                                                                                |
- * |----------------|-------------------------------------------------------------------------------------------------------|
- * | DEPARTURE      | flags 1, content 20, client 8, the user's ID                                                          |
- * | LEVEL_3_REPORT | flags 1, content 20, client 8, tag 4, uploaded 8, downloaded 8, time 4, until 4, the user's ID        |
- * | REPORT         | the same with more before the ID: peer ID 20, left 8, Unix time 4, term 2, address 6 or 18, and the   |
- * |                | second hash 20 if a flag says so                                                                      |
+ * | kind      | fields                                                                                                 |
+ * |-----------|--------------------------------------------------------------------------------------------------------|
+ * | DEPARTURE | flags 1, content 20, client 8, the user's ID                                                           |
+ * | REPORT    | flags 1, content 20, client 8, tag 4, uploaded 8, downloaded 8, time 4, until 4, peer ID 20, left 8,   |
+ * |           | Unix time 4, term 2, address 6 or 18, the second hash 20 if a flag says so, the user's ID              |
  *
  * A report holds the counters of a client as it sent them. Every instance derives the credit from them in the order of the log.
  */
 
 import { EVENT_NONE, PEER_ID_BYTES } from '../../../bittorrent/bep15.ts';
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
+import { KIND_LEVEL_3_REPORT } from './old-operations.ts';
 import { ADDRESS_BYTES_4, ADDRESS_BYTES_6, type BatchWriter, OP_PRIVATE, PRIVATE_HEAD_BYTES } from './operations.ts';
-import {
-  isCount,
-  KIND,
-  KIND_DEPARTURE,
-  KIND_LEVEL_3_REPORT,
-  KIND_REPORT,
-  LENGTH,
-  lengthOf,
-  unreadable,
-} from './private-operations.ts';
+import { isCount, KIND, KIND_DEPARTURE, KIND_REPORT, LENGTH, lengthOf, unreadable } from './private-operations.ts';
 
 /** Names one client. Texts of bytes have a character for each byte. */
 export interface ClientKey {
@@ -100,10 +91,6 @@ export function writeReport(writer: BatchWriter, report: Report): void {
   view.setFloat64(DOWNLOADED, report.downloaded, true);
   view.setUint32(TIME, report.time, true);
   view.setUint32(UNTIL, report.until, true);
-  if (report.peerId === '') {
-    write(writer, KIND_LEVEL_3_REPORT, report, PEER_ID);
-    return;
-  }
   putText(scratch, PEER_ID, report.peerId);
   view.setFloat64(LEFT, report.left, true);
   view.setUint32(UNIX_TIME, report.unixTime, true);

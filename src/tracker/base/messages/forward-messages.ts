@@ -13,7 +13,6 @@
  *
  * All integers are little-endian. A relay forwards RELAY_DATAGRAMS as DATAGRAMS and RELAY_REQUEST as REQUEST. These are never
  * relayed, so there is at most one relay between a slave and the master. The relay returns REPLIES and OUTCOME the same way.
- * Release 0.1.0 ignores both relay kinds.
  */
 
 import type { TrackerTarget } from '../../../bittorrent/tracker-target.ts';
@@ -63,7 +62,7 @@ export interface HttpRequest extends TrackerTarget {
  *
  * So when a client has its reply, every other copy has been processed already or never will be.
  *
- * Releases up to 0.3.0 send no stamps and ignore them. Messages without a stamp are always accepted.
+ * Only the datagrams that a master holds for its own clients have no stamp.
  */
 export interface WayStamp {
   /** Random for each process, since `way` starts again with it. */
@@ -96,10 +95,8 @@ export type AdminRequest =
   | { readonly type: 'read-barrier' }
   | { readonly type: 'change-admission'; readonly change: AdmissionChange }
   | ImportRequest
-  /** Only from feature level 3 on. */
   | { readonly type: 'change-private'; readonly change: PrivateChange }
   | { readonly type: 'step-down' }
-  /** Only from feature level 3 on. */
   | { readonly type: 'raise-downloads'; readonly counts: DownloadCounts }
   | { readonly type: 'remove-member'; readonly member: string };
 
@@ -147,7 +144,7 @@ export function stallOf(body: Uint8Array): number | undefined {
 const HEADER_BYTES = 8;
 const ID = 4;
 const STATUS = 2;
-/** A read barrier travels as an empty change, which the masters of all releases answer with their commit index. */
+/** A read barrier travels as an empty change, which the master answers with their commit index. */
 const READ_BARRIER: AdminRequest = { type: 'change-admission', change: { list: 'allow' } };
 
 export function isReadBarrier(change: AdmissionChange): boolean {

@@ -16,7 +16,7 @@ const HeaderSchema = z.object({
   version: z.int().min(1).max(BACKUP_VERSION),
   /** The name of the cluster. */
   cluster: z.string().refine(isClusterName),
-  /** Missing before release 0.8.0, and if the instance belonged to no cluster yet. */
+  /** A backup may lack it, for example if the instance belonged to no cluster yet. */
   clusterId: z.uuid().optional(),
   createdAt: z.iso.datetime(),
   /** The release that made the backup. */

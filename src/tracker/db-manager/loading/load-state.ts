@@ -51,7 +51,7 @@ function* loadPages(path: string, state: TrackerState): Generator<void, bigint> 
     takeovers(times) {
       state.takeovers = times;
     },
-    users: (db) => loadUsers(db, state.users, now),
+    users: (db) => loadUsers(db, state.users),
     admission: (list, infoHash) => admission.add(list, infoHash),
     draft: (part) => state.draft.add(part),
     blockedNetwork: (network) => state.blockedNetworks.set(network, true),

@@ -1,54 +1,34 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { textOfHex } from '../../base/log/reports.ts';
 import type { ContentFactors } from '../../base/user-records.ts';
-import { isListed, isRunning, unpackBaselines } from '../../state/users/baseline.ts';
+import { isListed, unpackBaselines } from '../../state/users/baseline.ts';
 import type { PresentClients } from '../../state/users/present-clients.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
 import type { ContentNotes } from '../../state/users/site-contents.ts';
 import { JoinedColumn, joined } from '../sql/joined-column.ts';
-import { prepareNumbered } from '../sql/numbered-parameters.ts';
-import {
-  HAS_FACTORS,
-  HAS_NOTES,
-  hasLevel4,
-  hasPrivateTables,
-  OF_USER,
-  PRESENT_TOTALS,
-  readSite,
-  TOTALS_WITH_SHA1,
-  userOf,
-} from '../users/private-tables.ts';
+import { HAS_FACTORS, HAS_NOTES, hasPrivateTables, PRESENT_TOTALS, readSite, userOf } from '../users/private-tables.ts';
 
 /** About ten milliseconds of loading. */
 const PAGE_ROWS = 2_048;
 
-/** Fills an empty state from the tables, with a pause after each page of rows. @param now seconds of cluster time */
-export function* loadUsers(db: DatabaseSync, state: PrivateState, now: number): Generator<void, void> {
+/** Fills an empty state from the tables, with a pause after each page of rows. */
+export function* loadUsers(db: DatabaseSync, state: PrivateState): Generator<void, void> {
   state.setSite(readSite(db));
   if (!hasPrivateTables(db)) return;
-  state.hasLevel4 = hasLevel4(db);
   let rows = 0;
-  for (const _ of loadRows(db, state, now)) if (++rows % PAGE_ROWS === 0) yield;
+  for (const _ of loadRows(db, state)) if (++rows % PAGE_ROWS === 0) yield;
 }
 
-function* loadRows(db: DatabaseSync, state: PrivateState, now: number): Generator<void, void> {
-  const totals = prepareNumbered(db, `SELECT sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER}`);
+function* loadRows(db: DatabaseSync, state: PrivateState): Generator<void, void> {
   const ids = new Map<number, string>();
   for (const row of db.prepare('SELECT * FROM USERS').iterate()) {
     const user = userOf(row);
     ids.set(row.number as number, user.id);
     yield state.putUser(user);
-    if (state.hasLevel4 || state.limitOf(user) === 0) continue;
-    for (const { sha1, baselines } of totals.iterate(row.number)) {
-      const running = unpackBaselines(baselines as Uint8Array).filter((baseline) => isRunning(baseline, now));
-      if (running.length > 0) state.limitedClients.load(user.id, textOfHex(sha1 as string), running);
-      yield;
-    }
   }
   const factors = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor
     FROM SITE_CONTENTS INDEXED BY WITH_FACTORS WHERE ${HAS_FACTORS}`;
   for (const row of db.prepare(factors).iterate()) yield state.contents.putFactors(row as unknown as ContentFactors);
-  if (!state.hasLevel4) return;
   const contents = `SELECT sha1, second_hash AS secondHash, removal_reason AS removalReason FROM SITE_CONTENTS
     WHERE ${HAS_NOTES}`;
   for (const content of db.prepare(contents).iterate()) yield state.putContent(content as unknown as ContentNotes);

@@ -1,9 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
-import { requireLevel } from '../../../runtime/files/sqlite-file.ts';
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import { endsStep, type Steps } from '../../../runtime/steps.ts';
-import { LEVELS } from '../../base/feature-levels.ts';
 import {
   ADMISSION_ALLOW,
   ADMISSION_DENY,
@@ -13,14 +11,8 @@ import {
   OP_ADMISSION_REMOVE,
   operationLength,
 } from '../../base/log/operations.ts';
+import { createLevel6Tables, hasLevel6Tables } from '../migrations/level-6-tables.ts';
 import { prepareWithBigInts, type Statement } from '../sql/statement.ts';
-
-/**
- * ADMISSION_DRAFT has the parts of a change that has not taken effect yet, see `DraftPart`. The first operation that needs one of these
- * tables creates both, so that a cluster can return to its previous release until its feature level rises.
- */
-const SCHEMA = `CREATE TABLE IF NOT EXISTS main.ADMISSION_DRAFT (part INTEGER PRIMARY KEY, draft INTEGER NOT NULL, operations BLOB);
-  CREATE TABLE IF NOT EXISTS main.BLOCKED_NETWORK (network TEXT PRIMARY KEY NOT NULL) WITHOUT ROWID`;
 
 /** Applies the operations on the mode, the lists and the blocked networks, in the caller's transaction. */
 export class AdmissionWriter {
@@ -48,7 +40,7 @@ export class AdmissionWriter {
   /** Does the same as `AdmissionDraft.add`. */
   *addPart({ draft, isFirst, isLast, operations }: DraftPart): Steps {
     const db = this.#db;
-    createTables(db);
+    createLevel6Tables(db);
     if (isFirst) db.exec('DELETE FROM ADMISSION_DRAFT');
     else if (draft !== db.prepare('SELECT draft FROM ADMISSION_DRAFT LIMIT 1').get()?.draft) return;
     prepareWithBigInts(db, 'INSERT INTO ADMISSION_DRAFT (draft, operations) VALUES (?, ?)').run(draft, operations);
@@ -63,7 +55,7 @@ export class AdmissionWriter {
   }
 
   setNetwork({ network, isBlocked }: { network: string; isBlocked: boolean }): void {
-    createTables(this.#db);
+    createLevel6Tables(this.#db);
     const sql = isBlocked
       ? 'INSERT OR IGNORE INTO BLOCKED_NETWORK VALUES (?)'
       : 'DELETE FROM BLOCKED_NETWORK WHERE network = ?';
@@ -73,7 +65,7 @@ export class AdmissionWriter {
 
 /** Yields the stored parts of a draft. Each is valid until the next. */
 export function* readDraft(db: DatabaseSync): Generator<DraftPart> {
-  if (!hasTables(db, 'main')) return;
+  if (!hasLevel6Tables(db)) return;
   const next = db.prepare('SELECT part, draft, operations FROM ADMISSION_DRAFT WHERE part > ? ORDER BY part LIMIT 1');
   for (let row = next.get(0), isFirst = true; row !== undefined; row = next.get(row.part), isFirst = false) {
     const operations = (row.operations as Uint8Array | null) ?? new Uint8Array(0);
@@ -83,22 +75,7 @@ export function* readDraft(db: DatabaseSync): Generator<DraftPart> {
 }
 
 export function readBlockedNetworks(db: DatabaseSync): string[] {
-  if (!hasTables(db, 'main')) return [];
+  if (!hasLevel6Tables(db)) return [];
   const rows = db.prepare('SELECT network FROM BLOCKED_NETWORK').all();
   return rows.map(({ network }) => network as string);
-}
-
-/** Creates or drops these tables, so that they exist if the attached file has them. */
-export function prepareAdmissionLike(db: DatabaseSync, schema: string): void {
-  if (hasTables(db, schema)) createTables(db);
-  else db.exec('DROP TABLE IF EXISTS main.ADMISSION_DRAFT; DROP TABLE IF EXISTS main.BLOCKED_NETWORK');
-}
-
-function createTables(db: DatabaseSync): void {
-  db.exec(SCHEMA);
-  requireLevel(db, LEVELS.blocking);
-}
-
-function hasTables(db: DatabaseSync, schema: string): boolean {
-  return db.prepare(`SELECT 1 FROM ${schema}.sqlite_schema WHERE name = 'BLOCKED_NETWORK'`).get() !== undefined;
 }

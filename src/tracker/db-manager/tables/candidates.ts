@@ -13,7 +13,6 @@ import {
 } from '../../base/log/operations.ts';
 import { type ContentsByName, MAX_PREFIX_MATCHES } from './contents-by-name.ts';
 import { infoHashAt, prefix } from './database-writer.ts';
-import { ONLY_SHARED } from './sharing-dates.ts';
 import { type IndexedBatch, visitOperations } from './visit-operations.ts';
 
 /** A preview takes at most this many contents, peers and operations each. That is about a second of work. */
@@ -37,10 +36,8 @@ export class Candidates {
   constructor(db: DatabaseSync, byName: ContentsByName) {
     this.#byName = byName;
     this.#following = db.prepare('SELECT sha1 FROM SWARM WHERE sha1 > ? ORDER BY sha1 LIMIT ?');
-    this.#placeOf = db.prepare(
-      `SELECT lower(hex(place)) AS place FROM ${ONLY_SHARED} WHERE sha1 = ? AND place IS NOT NULL`,
-    );
-    this.#atPlace = db.prepare(`SELECT sha1 FROM ${ONLY_SHARED} WHERE place = ? LIMIT ${MAX_PREVIEW_ROWS + 1}`);
+    this.#placeOf = db.prepare(`SELECT lower(hex(place)) AS place FROM SHARED WHERE sha1 = ? AND place IS NOT NULL`);
+    this.#atPlace = db.prepare(`SELECT sha1 FROM SHARED WHERE place = ? LIMIT ${MAX_PREVIEW_ROWS + 1}`);
   }
 
   select({ name, after = '', limit }: ContentsQuery, unwritten: readonly IndexedBatch[]): Selection {

@@ -86,7 +86,7 @@ test('the tables of an earlier release get the index, and a page of one name nee
   TrackerDatabase.open(path).close();
   const db = new DatabaseSync(path);
   t.after(() => db.close());
-  db.exec('DROP INDEX SWARM_NAME; CREATE TABLE SHARED (sha1 TEXT PRIMARY KEY, shared_at) WITHOUT ROWID');
+  db.exec('DROP INDEX SWARM_NAME');
   TrackerDatabase.open(path).close();
   db.exec('SELECT * FROM SWARM');
   const steps = db.prepare(`EXPLAIN QUERY PLAN ${selectContents(`> '' AND SWARM.name = 'a'`)}`).all();

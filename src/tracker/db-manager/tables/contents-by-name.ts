@@ -16,8 +16,8 @@ const LETTER = /\P{M}\p{M}*|\p{M}+/gu;
 const LAST_CHARACTER = '\u{10ffff}';
 
 /**
- * Creates the index of names unless it exists. Ordinary clients send no names, so their contents are not in it. It
- * needs no migration: earlier releases keep it up to date without knowing it, and snapshots fit with it and without it.
+ * Creates the index of names unless it exists. Ordinary clients send no names, so their contents are not in it. Snapshots
+ * fit with it and without it.
  */
 export function createNameIndex(db: DatabaseSync): void {
   db.exec(`CREATE INDEX IF NOT EXISTS SWARM_NAME ON SWARM (name) WHERE name IS NOT NULL`);

@@ -9,7 +9,6 @@ import { Candidates, type Selection } from './candidates.ts';
 import { ContentsByName, TooManyMatchesError } from './contents-by-name.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { openForContents, preparePages, type ReadPage, selectContents } from './select-contents.ts';
-import { ONLY_SHARED } from './sharing-dates.ts';
 import { readMeta } from './table-loader.ts';
 import { type RowsPage, type RowsQuery, readRows, type TableName } from './table-rows.ts';
 import type { IndexedBatch } from './visit-operations.ts';
@@ -49,7 +48,7 @@ export class ContentsReader {
     this.#candidates = new Candidates(db, this.#byName);
     this.#content = db.prepare(selectContents('= ?'));
     this.#publisher = db.prepare(
-      `SELECT lower(hex(place)) AS publisher FROM ${ONLY_SHARED} WHERE sha1 = ? AND place IS NOT NULL`,
+      `SELECT lower(hex(place)) AS publisher FROM SHARED WHERE sha1 = ? AND place IS NOT NULL`,
     );
     this.#peers = db.prepare(
       `SELECT CAST(id AS TEXT) AS id, host, port, "left", last_seen FROM CONTENTS JOIN PEER_INFO ON id = peer_id

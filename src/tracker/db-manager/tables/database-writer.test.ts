@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { BatchWriter, OP_ANNOUNCE } from '../../base/log/operations.ts';
+import { completeTables } from '../migrations/complete-tables.ts';
 import { DatabaseWriter } from './database-writer.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { fromHex, HASHES, PEERS } from './testing/test-tables.ts';
@@ -11,6 +12,7 @@ import { fromHex, HASHES, PEERS } from './testing/test-tables.ts';
 function emptyTables(): DatabaseSync {
   const db = new DatabaseSync(':memory:');
   db.exec(TABLES_FORMAT.schema);
+  completeTables(db);
   return db;
 }
 

@@ -2,6 +2,7 @@ import type { DatabaseSync } from 'node:sqlite';
 import { formatInfoHash, INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import { formatIpv4, formatIpv6 } from '../../../net/address.ts';
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
+import { cutoffAt, OP_EXPIRE } from '../../base/log/old-operations.ts';
 import {
   ADDRESS_BYTES_4,
   ADDRESS_BYTES_6,
@@ -10,11 +11,11 @@ import {
   draftPartAt,
   FLAG_COMPLETED,
   FLAG_IPV6,
+  isOnPeer,
   networkAt,
   OP_CONTENT,
   OP_DOWNLOADS,
   OP_DRAFT,
-  OP_EXPIRE,
   OP_FORGET,
   OP_NETWORK,
   OP_PRIVATE,
@@ -147,7 +148,7 @@ export class DatabaseWriter {
     this.#batchOf[sequence] = number;
     this.#atOf[sequence] = at;
     this.#rowsOf[sequence] = 0;
-    if (batch[at] <= OP_EXPIRE && batch[at + PEER_FLAGS] & FLAG_IPV6) {
+    if (isOnPeer(batch[at]) && batch[at + PEER_FLAGS] & FLAG_IPV6) {
       this.#ipv6IdOf[sequence] = ipv6PeerId(batch, at + PEER_ADDRESS);
     }
     this.#keys[this.#sortable++] = sortKey(prefix(batch, hashAt), sequence);
@@ -177,7 +178,7 @@ export class DatabaseWriter {
       const code = codeOf(sequenceOf(key));
       if (code === OP_FORGET || code === OP_DOWNLOADS) return;
     }
-    sortBy(run, (sequence) => (codeOf(sequence) > OP_EXPIRE ? 0 : idHead(this.#peerId(sequence))));
+    sortBy(run, (sequence) => (isOnPeer(codeOf(sequence)) ? idHead(this.#peerId(sequence)) : 0));
   }
 
   #peerId(sequence: number): PeerId {
@@ -227,7 +228,7 @@ export class DatabaseWriter {
       case OP_STOP:
         return remove.run(swarm.sha1, id).changes === 0n ? 0 : -1;
       case OP_EXPIRE:
-        return expire.run(swarm.sha1, id, view.getUint32(fieldAt, true)).changes === 0n ? 0 : -1;
+        return expire.run(swarm.sha1, id, cutoffAt(view, fieldAt)).changes === 0n ? 0 : -1;
       case OP_TOUCH:
         touch.run(storedLeft(view.getFloat64(fieldAt, true)), seen, swarm.sha1, id);
         return 0;
@@ -356,7 +357,7 @@ class CurrentSwarm {
 /** The offset of the info-hash in an operation on a swarm; -1 for other operations. */
 export function infoHashAt(batch: Uint8Array, at: number): number {
   const code = batch[at];
-  if (code <= OP_EXPIRE) return at + PEER_INFO_HASH;
+  if (isOnPeer(code)) return at + PEER_INFO_HASH;
   return code <= OP_FORGET || code === OP_SHARED || code === OP_DOWNLOADS ? at + 1 : -1;
 }
 

@@ -10,7 +10,7 @@ import { LogStore } from '../../../cluster/storage/log-store.ts';
 import { damagePage, smallDisk, temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { BatchWriter, FLAG_COMPLETED, OP_ADMISSION_ADD, OP_ANNOUNCE } from '../../base/log/operations.ts';
-import { encodeChange, KIND_CHANGE } from '../../base/log/private-operations.ts';
+import { encodeChange } from '../../base/log/private-operations.ts';
 import { NEW_SITE } from '../../base/user-records.ts';
 import { ContentsReader } from './contents-reader.ts';
 import { TrackerDatabase } from './database.ts';
@@ -83,10 +83,14 @@ describe('DbManager', () => {
     const { tables, client } = await start(t, temporaryFolder());
     for (const isPrivate of [false, true, false]) {
       const site = { ...NEW_SITE, isPrivate };
-      const change = encodeChange(
-        { site, removeUsers: [], users: [], contents: [], totals: [], feedId: '0'.repeat(16) },
-        KIND_CHANGE,
-      );
+      const change = encodeChange({
+        site,
+        removeUsers: [],
+        users: [],
+        contents: [],
+        totals: [],
+        feedId: '0'.repeat(16),
+      });
       const writer = new BatchWriter(4_096);
       writer.encoded(change, change.length);
       const index = await client.propose(writer.take(5_000));

@@ -5,7 +5,7 @@ import {
   OP_DRAFT,
   OP_PRIVATE,
 } from '../../base/log/operations.ts';
-import { KIND, KIND_CHANGE, KIND_LEVEL_3_CHANGE, readChange } from '../../base/log/private-operations.ts';
+import { isChangeAt, readChange } from '../../base/log/private-operations.ts';
 import { type IndexedBatch, visitOperations } from './visit-operations.ts';
 
 /** Where the backlog has changes that no announce makes. A question about only those needs no later entry in the tables. */
@@ -24,7 +24,7 @@ export class OperatorChanges {
       const code = batch[at];
       if (code >= OP_ADMISSION_MODE && code <= OP_ADMISSION_REMOVE) this.admissionIndex = index;
       if (code === OP_DRAFT && draftPartAt(batch, at).isLast) this.admissionIndex = index;
-      if (code === OP_PRIVATE && (batch[at + KIND] === KIND_CHANGE || batch[at + KIND] === KIND_LEVEL_3_CHANGE)) {
+      if (code === OP_PRIVATE && isChangeAt(batch, at)) {
         this.siteIndex = index;
         this.isPrivate = readChange(batch, at).site.isPrivate;
       }

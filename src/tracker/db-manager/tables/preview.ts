@@ -13,13 +13,13 @@ import {
   OP_DRAFT,
   operationLength,
 } from '../../base/log/operations.ts';
+import { completeTables } from '../migrations/complete-tables.ts';
 import { prepareWithBigInts } from '../sql/statement.ts';
 import { MAX_PREVIEW_ROWS } from './candidates.ts';
 import { createNameIndex } from './contents-by-name.ts';
 import { ContentsReader } from './contents-reader.ts';
 import { DatabaseWriter, infoHashAt, prefix } from './database-writer.ts';
 import { TABLES_FORMAT } from './schema.ts';
-import { createSharingDates, hasSharingDates } from './sharing-dates.ts';
 import { type IndexedBatch, visitOperations } from './visit-operations.ts';
 
 // A preview shows a few contents as they will be once the backlog is written, without writing it. It copies their rows into a database in
@@ -42,7 +42,7 @@ export function openPreview(
   let reader: ContentsReader | undefined;
   try {
     db.exec(`PRAGMA temp_store = MEMORY; ${TABLES_FORMAT.schema}`);
-    createSharingDates(db);
+    completeTables(db);
     createNameIndex(db);
     if (!copyRows(db, path, sha1s)) return undefined;
     db.exec('BEGIN');
@@ -69,7 +69,7 @@ function copyRows(db: DatabaseSync, path: string, sha1s: ReadonlySet<string>): b
   copy('SWARM');
   // Without the lists, SQLite could not use the key.
   copy('ADMISSION', `AND list IN (${ADMISSION_ALLOW}, ${ADMISSION_DENY})`);
-  if (hasSharingDates(db, 'stored')) copy('SHARED');
+  copy('SHARED');
   db.exec(`INSERT INTO main.PEER_INFO SELECT * FROM stored.PEER_INFO WHERE id IN (SELECT peer_id FROM main.CONTENTS);
     REPLACE INTO main.META SELECT * FROM stored.META;
     DETACH stored`);

@@ -1,5 +1,7 @@
 import type { SqliteFormat } from '../../../runtime/files/sqlite-file.ts';
 import { NEWEST_LEVEL } from '../../base/feature-levels.ts';
+import { completeTables } from '../migrations/complete-tables.ts';
+import { MIGRATIONS } from '../migrations/versions.ts';
 
 export const TABLES_FILE = 'tracker.db';
 
@@ -7,21 +9,6 @@ export const TABLES_FILE = 'tracker.db';
 export const CACHE_KIB = 2_048;
 /** After a checkpoint the WAL file is truncated to this size. */
 export const WAL_KEPT_BYTES = 16 << 20;
-
-/**
- * A change of the tables. Instances also send them to each other as snapshots (tables-snapshot.ts). An instance upgrades a
- * snapshot of an earlier release. For members that may run an earlier release, a later one undoes its migrations in the copy.
- */
-export interface TablesMigration {
-  readonly sql: string;
-  /** The feature level that came with this release. In a cluster below it, snapshots are sent without the migration. */
-  readonly level: number;
-  /** Undoes `sql`. */
-  readonly undo: string;
-}
-
-/** All changes since release 0.1.0, oldest first. Never edit a released one. */
-export const MIGRATIONS: readonly TablesMigration[] = [];
 
 /**
  * The tables of one instance, `tracker.db`. They follow the log and can always catch up from it, so a commit need not wait for
@@ -32,8 +19,6 @@ export const MIGRATIONS: readonly TablesMigration[] = [];
  * - `PEER_INFO.id` is computed from host and port (peer-id.ts). `contents` counts the peer's rows in CONTENTS; when it reaches
  *   0, the row is deleted. An index on CONTENTS (peer_id) would do the same, but for a million arrivals it doubles the cost of
  *   a row and adds 60 MB.
- * - In files that 0.3.0 or an earlier release created, PEER_INFO also has `UNIQUE (host, port)`. The ID implies that, and its index
- *   takes a quarter of the file and a third of the work. This needs no migration: every release reads, writes and restores both kinds.
  * - SWARM has a row for each content that was announced and not forgotten since. `name` is NULL if no peer sent one.
  * - META: the state after log entry `applied_index`.
  */
@@ -43,6 +28,7 @@ export const TABLES_FORMAT: SqliteFormat = {
   version: 1,
   level: NEWEST_LEVEL,
   migrations: MIGRATIONS.map(({ sql }) => sql),
+  complete: completeTables,
   pragmas: `PRAGMA synchronous = NORMAL;
     PRAGMA wal_autocheckpoint = 0;
     PRAGMA journal_size_limit = ${WAL_KEPT_BYTES};

@@ -5,7 +5,6 @@ import { openSqliteReader } from '../../../runtime/files/sqlite-file.ts';
 import { type ContentNumber, contentNumbers } from '../../base/content.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from '../../base/log/operations.ts';
 import { TABLES_FORMAT } from './schema.ts';
-import { standInForSharingDates } from './sharing-dates.ts';
 import { readMeta } from './table-loader.ts';
 
 /** How to compute each number of a content from its rows in SWARM and SHARED and its peers in CONTENTS. */
@@ -96,7 +95,5 @@ const IS_NEWEST = `(SHARED.place IS NULL OR SHARED.is_disputed OR SHARED.publish
 
 /** Opens the tables for these statements. @throws {StorageError} */
 export function openForContents(path: string): DatabaseSync {
-  const db = openSqliteReader(path, TABLES_FORMAT);
-  standInForSharingDates(db);
-  return db;
+  return openSqliteReader(path, TABLES_FORMAT);
 }

@@ -7,7 +7,7 @@ import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { NEWEST_LEVEL } from '../../base/feature-levels.ts';
 import { ADMISSION_ALLOW, BatchWriter, OP_ADMISSION_ADD, OP_ANNOUNCE } from '../../base/log/operations.ts';
-import { encodeChange, KIND_CHANGE } from '../../base/log/private-operations.ts';
+import { encodeChange } from '../../base/log/private-operations.ts';
 import { NEW_SITE } from '../../base/user-records.ts';
 import { SPARE_CONTENTS } from './candidates.ts';
 import { MAX_PREFIX_MATCHES } from './contents-by-name.ts';
@@ -170,10 +170,7 @@ test('the admission lists need a write only after they have changed', async () =
 
 test('a preview tells that the tracker became private, and only current totals wait for announces', async () => {
   const site = { ...NEW_SITE, isPrivate: true };
-  const change = encodeChange(
-    { site, removeUsers: [], users: [], contents: [], totals: [], feedId: '0'.repeat(16) },
-    KIND_CHANGE,
-  );
+  const change = encodeChange({ site, removeUsers: [], users: [], contents: [], totals: [], feedId: '0'.repeat(16) });
   using tables = behind([], [entry(1, (writer) => writer.encoded(change, change.length))]);
   const { answers, db, progress } = tables;
   await tables.ask(named('a'));

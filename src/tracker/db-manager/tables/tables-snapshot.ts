@@ -10,10 +10,10 @@ import {
   storageError,
   upgradeSqliteFile,
 } from '../../../runtime/files/sqlite-file.ts';
+import { prepareLevel6TablesLike } from '../migrations/level-6-tables.ts';
+import { MIGRATIONS } from '../migrations/versions.ts';
 import { prepareTablesLike } from '../users/private-tables.ts';
-import { prepareAdmissionLike } from './admission-tables.ts';
-import { MIGRATIONS, TABLES_FORMAT } from './schema.ts';
-import { createSharingDates, hasSharingDates } from './sharing-dates.ts';
+import { TABLES_FORMAT } from './schema.ts';
 import { readMeta } from './table-loader.ts';
 import { readTakeovers, writeTakeovers } from './takeovers.ts';
 
@@ -74,7 +74,7 @@ function undoMigrations(copy: DatabaseSync, featureLevel: number): void {
 }
 
 /**
- * Upgrades a snapshot that an instance of an earlier release has sent. Call this before anything else reads it.
+ * Runs the migrations on a snapshot. Call this before anything else reads it.
  * @throws {StorageError} if this program cannot read the snapshot, because it is newer or damaged
  */
 export function upgradeSnapshot(path: string): void {
@@ -110,14 +110,11 @@ export function replaceTables(db: DatabaseSync, path: string, snapshot: string, 
 function takeOver(db: DatabaseSync): void {
   try {
     db.exec('BEGIN IMMEDIATE');
-    const hasDates = hasSharingDates(db, 'snapshot');
-    if (hasDates) createSharingDates(db);
     prepareTablesLike(db, 'snapshot');
-    prepareAdmissionLike(db, 'snapshot');
+    prepareLevel6TablesLike(db, 'snapshot');
     db.exec('DROP TABLE IF EXISTS main.TAKEOVER');
     for (const { name } of db.prepare(`SELECT name FROM main.sqlite_schema WHERE type = 'table'`).all()) {
       db.exec(`DELETE FROM main."${name}"`);
-      if (name === 'SHARED' && !hasDates) continue;
       // Between equal definitions SQLite copies b-trees row by row as they are stored, indexes too.
       db.exec(`INSERT INTO main."${name}" SELECT * FROM snapshot."${name}"`);
     }

@@ -3,8 +3,8 @@ import { requireLevel } from '../../../runtime/files/sqlite-file.ts';
 import { LEVELS } from '../../base/feature-levels.ts';
 
 // The table TAKEOVER has the times of the last operation TAKEOVERS (../../answering/lifetimes.ts), in seconds of cluster time.
-// The first such operation creates it. From then on `last_seen` may lack renewals, so earlier releases must refuse the file:
-// they would expire living peers.
+// The first such operation creates it. From then on `last_seen` may lack renewals, so a program below that level must refuse the
+// file: it would expire living peers.
 
 /** Replaces the times, in the caller's transaction if there is one. */
 export function writeTakeovers(db: DatabaseSync, times: readonly number[]): void {

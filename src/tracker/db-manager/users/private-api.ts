@@ -23,7 +23,7 @@ export interface PrivateApi {
   ): Promise<ReturnType<PrivateReader[Question]>>;
 }
 
-/** Below level 4 these have no true answer. */
+/** Below level 4 these have no true answer. A master that supports only level 5 stays there as long as a dead member does. */
 export const ABOUT_CLIENTS: ReadonlySet<PrivateQuestion> = new Set([
   'clientsOfUser',
   'clientsOfContent',

@@ -14,7 +14,6 @@ import { type PairRow, presenceOf } from './presence-rows.ts';
 import {
   HAS_FACTORS,
   HAS_NOTES,
-  hasLevel4,
   hasPrivateTables,
   OF_USER,
   PRESENT_TOTALS,
@@ -74,19 +73,17 @@ export interface ClientsFeedPage {
   readonly hasMore: boolean;
 }
 
+/** The fields of `ContentTotals` but the pair. */
 const TOTALS = `uploaded, downloaded, round(credited_upload) AS creditedUpload, round(credited_download) AS creditedDownload,
-  seeding_seconds AS seedingSeconds, completions`;
+  seeding_seconds AS seedingSeconds, completions,
+  implausible_upload AS implausibleUpload, implausible_download AS implausibleDownload,
+  own_upload_factor AS uploadFactor, own_download_factor AS downloadFactor`;
 const sumOf = (value: string) => `min(total(${value}), ${Number.MAX_SAFE_INTEGER})`;
 const SUMS = `${sumOf('uploaded')} AS uploaded, ${sumOf('downloaded')} AS downloaded,
   ${sumOf('round(credited_upload)')} AS creditedUpload, ${sumOf('round(credited_download)')} AS creditedDownload,
-  ${sumOf('seeding_seconds')} AS seedingSeconds, ${sumOf('completions')} AS completions`;
+  ${sumOf('seeding_seconds')} AS seedingSeconds, ${sumOf('completions')} AS completions,
+  ${sumOf('implausible_upload')} AS implausibleUpload, ${sumOf('implausible_download')} AS implausibleDownload`;
 
-/** The fields of level 4, with their columns and their values below that level. */
-const IMPLAUSIBLE = {
-  implausibleUpload: ['implausible_upload', 0],
-  implausibleDownload: ['implausible_download', 0],
-} as const;
-const OWN_FACTORS = { uploadFactor: ['own_upload_factor', 1], downloadFactor: ['own_download_factor', 1] } as const;
 const TOTALS_WITH_USER = `${TOTALS_WITH_SHA1} CROSS JOIN USERS ON USERS.number = key >> 32`;
 /** The rows of the user whose number is ?1 that come after the content whose sha1 is ?2. */
 const OF_USER_AFTER = `key BETWEEN (?1 << 32 | (SELECT ifnull(max(number), 0) FROM SITE_CONTENTS WHERE sha1 = ?2)) + 1
@@ -124,19 +121,18 @@ export class PrivateReader {
     const [row] = this.#all<Record<string, unknown>>('SELECT * FROM USERS WHERE id = ?', id);
     if (row === undefined) return undefined;
     const [user] = this.#summaries([row]);
-    const sql = `SELECT ?3 AS user, sha1, ${this.#totals} FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER_AFTER} ORDER BY key LIMIT ?4`;
+    const sql = `SELECT ?3 AS user, sha1, ${TOTALS} FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER_AFTER} ORDER BY key LIMIT ?4`;
     const rows = this.#all<ContentTotals>(sql, row.number as number, after, id, limit + 1);
     return { ...user, totals: rows.slice(0, limit), next: rows.length > limit ? rows[limit - 1].sha1 : null };
   }
 
   /** Lists the contents whose factors are not both 1, that have a second hash, or that are removed. */
   factors({ after = '', limit }: PageQuery): { contents: ListedContent[]; next: string | null } {
-    const has = hasLevel4(this.#db);
     const select = `SELECT sha1, upload_factor AS uploadFactor, download_factor AS downloadFactor,
-      ${has ? 'second_hash' : 'NULL'} AS secondHash, ${has ? 'removal_reason' : 'NULL'} AS reason FROM SITE_CONTENTS`;
+      second_hash AS secondHash, removal_reason AS reason FROM SITE_CONTENTS`;
     // By itself, SQLite would visit all contents.
     const noted = `UNION ALL ${select} INDEXED BY WITH_NOTES WHERE ${HAS_NOTES} AND NOT ${HAS_FACTORS} AND sha1 > ?1`;
-    const sql = `${select} INDEXED BY WITH_FACTORS WHERE ${HAS_FACTORS} AND sha1 > ?1 ${has ? noted : ''} ORDER BY sha1 LIMIT ?2`;
+    const sql = `${select} INDEXED BY WITH_FACTORS WHERE ${HAS_FACTORS} AND sha1 > ?1 ${noted} ORDER BY sha1 LIMIT ?2`;
     const rows = this.#all<SiteContent & { reason: string | null }>(sql, after, limit + 1);
     const contents = rows
       .slice(0, limit)
@@ -148,7 +144,7 @@ export class PrivateReader {
   feed({ cursor = '0', limit }: FeedQuery): FeedPage {
     const { feedId } = readSite(this.#db);
     const position = positionOf(cursor, feedId);
-    const sql = `SELECT changed, id AS user, sha1, ${this.#totals} FROM ${TOTALS_WITH_USER} WHERE changed > ? ORDER BY changed LIMIT ?`;
+    const sql = `SELECT changed, id AS user, sha1, ${TOTALS} FROM ${TOTALS_WITH_USER} WHERE changed > ? ORDER BY changed LIMIT ?`;
     const rows = this.#all<ContentTotals & { changed: number }>(sql, position, limit + 1);
     const page = rows.slice(0, limit);
     return {
@@ -167,7 +163,7 @@ export class PrivateReader {
     if (user === undefined) return undefined;
     const sql = `SELECT ?3 AS user, sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER_AFTER}
       AND EXISTS (SELECT 1 FROM PRESENT WHERE place = ((key & 0xffffffff) << 32 | ?1)) ORDER BY key LIMIT ?4`;
-    const rows = hasLevel4(this.#db) ? this.#all<PairRow>(sql, user.number, after, id, limit + 1) : [];
+    const rows = this.#all<PairRow>(sql, user.number, after, id, limit + 1);
     return clientsPage(rows, limit, ({ sha1 }) => sha1);
   }
 
@@ -180,9 +176,7 @@ export class PrivateReader {
     const sql = `SELECT id AS user, USERS.number, sha1, baselines FROM ${PRESENT_TOTALS}
       CROSS JOIN USERS ON USERS.number = key >> 32 CROSS JOIN SITE_CONTENTS ON SITE_CONTENTS.number = key & 0xffffffff
       WHERE place BETWEEN (${content} | ?2) + 1 AND (${content} | 0xffffffff) ORDER BY place LIMIT ?3`;
-    const rows = hasLevel4(this.#db)
-      ? this.#all<PairRow & { number: number }>(sql, sha1, Number(after), limit + 1)
-      : [];
+    const rows = this.#all<PairRow & { number: number }>(sql, sha1, Number(after), limit + 1);
     return clientsPage(rows, limit, ({ number }) => String(number));
   }
 
@@ -194,7 +188,7 @@ export class PrivateReader {
     const sql = `SELECT changed AS position, ${pairs} WHERE changed > ?1 AND touched IS NULL
       UNION ALL SELECT touched, ${pairs} WHERE touched > ?1
       UNION ALL SELECT removed, id, NULL, NULL FROM REMOVED_USERS WHERE removed > ?1 ORDER BY 1 LIMIT ?2`;
-    const rows = hasLevel4(this.#db) ? this.#all<PairRow & { position: number }>(sql, position, limit + 1) : [];
+    const rows = this.#all<PairRow & { position: number }>(sql, position, limit + 1);
     const page = rows.slice(0, limit);
     return {
       removedUsers: page.filter(({ sha1 }) => sha1 === null).map(({ user }) => user),
@@ -209,24 +203,9 @@ export class PrivateReader {
     if (this.#db.isOpen) closeQuietly(this.#db);
   }
 
-  /** The fields of `ContentTotals` but the pair. */
-  get #totals(): string {
-    return `${TOTALS}, ${this.#fieldsOfLevel4({ ...IMPLAUSIBLE, ...OWN_FACTORS }, String)}`;
-  }
-
-  #fieldsOfLevel4(fields: Record<string, readonly [string, number]>, expressionOf: (column: string) => string): string {
-    const has = hasLevel4(this.#db);
-    return Object.entries(fields)
-      .map(([name, [column, usual]]) => `${has ? expressionOf(column) : usual} AS ${name}`)
-      .join(', ');
-  }
-
   #summaries(rows: readonly Record<string, unknown>[]): UserSummary[] {
     if (rows.length === 0) return [];
-    const sums = prepareNumbered(
-      this.#db,
-      `SELECT ${SUMS}, ${this.#fieldsOfLevel4(IMPLAUSIBLE, sumOf)} FROM TOTALS WHERE ${OF_USER}`,
-    );
+    const sums = prepareNumbered(this.#db, `SELECT ${SUMS} FROM TOTALS WHERE ${OF_USER}`);
     return rows.map((row) => {
       const { keyHash, ...user } = userOf(row);
       return { ...user, hasPasskey: keyHash !== null, ...sums.get(row.number as number) } as UserSummary;

@@ -5,11 +5,13 @@ import { EVENT_COMPLETED, EVENT_STARTED } from '../../../bittorrent/bep15.ts';
 import { openSqliteReader } from '../../../runtime/files/sqlite-file.ts';
 import { Random } from '../../../runtime/testing/random.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { BatchWriter } from '../../base/log/operations.ts';
 import { textOfHex } from '../../base/log/reports.ts';
-import { CORRECTABLE } from '../../base/user-records.ts';
+import { CORRECTABLE, NEW_SITE, NEW_USER } from '../../base/user-records.ts';
 import { ClusterClock } from '../../state/cluster-clock.ts';
 import { TrackerState } from '../../state/tracker-state.ts';
 import { batchOfReports, MemoryUsers, reportOf, SHA1 } from '../../testing/memory-users.ts';
+import { writeLevel3Change } from '../../testing/write-old-operations.ts';
 import { loadState } from '../loading/load-state.ts';
 import { TrackerDatabase } from '../tables/database.ts';
 import { TABLES_FORMAT } from '../tables/schema.ts';
@@ -205,7 +207,6 @@ it('instances agree on totals and cursors, however they divide the log, and whet
   const random = new Random(1);
   const ids = ['a', 'b', 'c'];
   const users = new MemoryUsers();
-  users.parts.log.featureLevel = 3;
   await users.change({ site: { isPrivate: true, peersPerContent: 9 }, users: ids.map((id) => ({ id, keyHash: id })) });
   const log = users.parts.log.proposed;
   for (let time = 0; time < 60; time++) {
@@ -249,4 +250,21 @@ it('instances agree on totals and cursors, however they divide the log, and whet
   assert.ok(loaded.users.isPrivate);
   assert.ok(loaded.users.clients.othersBeside(reportOf({ user: 'a', client: 78, time: 60 })) > 0);
   assert.throws(() => openSqliteReader(copied.db.path, { ...TABLES_FORMAT, level: 3 }), { code: 'NEWER_VERSION' });
+});
+
+it('a user whom level 3 removes takes no position in the feeds, although the tables are complete', (t) => {
+  const users = ['a', 'b'].map((id) => ({ id, ...NEW_USER }));
+  const change = { site: NEW_SITE, removeUsers: [], users, contents: [], totals: [], feedId: '0'.repeat(16) };
+  const writer = new BatchWriter(4_096);
+  writeLevel3Change(writer, change);
+  writeLevel3Change(writer, { ...change, users: [], removeUsers: ['b'] });
+  const reports = batchOfReports([0, 5].map((uploaded) => ({ user: 'a', peerId: '', uploaded })));
+  const { db, reader, rows } = tables(t);
+  db.applyBatches([writer.take(0), reports].map((batch, at) => ({ index: BigInt(at + 1), batch })));
+  assert.equal(reader.site().users, 1);
+  assert.partialDeepStrictEqual(
+    rows().map((row) => ({ ...row })),
+    [{ uploaded: 5, changed: 4 }],
+  );
+  assert.deepEqual(reader.clientsFeed({ limit: 9 }).removedUsers, []);
 });

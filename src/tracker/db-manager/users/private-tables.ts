@@ -17,11 +17,18 @@ export const TOTALS_WITH_SHA1 = 'TOTALS CROSS JOIN SITE_CONTENTS ON SITE_CONTENT
  * The tables of a private tracker in `tracker.db`. The first operation that needs them creates them, so an open tracker has none.
  *
  * - SITE has one row. `operations` is the number of reports and changes in the log so far, and so the same on every instance.
+ *   A restore has lost the reports between `gap_from` and `gap_to`, in seconds of cluster time.
  * - USERS and SITE_CONTENTS number their rows in the order of the log. The latter has all contents with factors or totals.
  * - TOTALS has the totals of a user in a content, and in the same row the baselines from which they were derived (baseline.ts).
  *   Its key is `number of the user << 32 | number of the content`: with texts, a row would cost twice as much.
  *   `changed` is the number of the report that changed the totals last, or NULL if none has. The feed is in this order.
  *   Seeding is credited up to `seeded_until`, in seconds of cluster time.
+ *   `touched` is the number of the last operation that changed the present clients, unless that is `changed`. So most reports change
+ *   only one index, and the feed of clients is in the order of `ifnull(touched, changed)`.
+ * - PRESENT has `number of the content << 32 | number of the user` for the rows of TOTALS with present clients.
+ * - REMOVED_USERS tells the feed of clients that the rows of a user are gone.
+ *
+ * Snapshots are copied by the positions of the columns, so these must match ../migrations/complete-tables.ts.
  */
 const CREATE = `CREATE TABLE IF NOT EXISTS SITE (
     only INTEGER PRIMARY KEY CHECK (only = 1),
@@ -31,7 +38,11 @@ const CREATE = `CREATE TABLE IF NOT EXISTS SITE (
     peers_per_content INTEGER NOT NULL,
     client_prefixes TEXT NOT NULL,
     feed_id TEXT NOT NULL,
-    operations INTEGER NOT NULL
+    operations INTEGER NOT NULL,
+    denied_client_prefixes TEXT NOT NULL DEFAULT '[]',
+    max_downloads INTEGER NOT NULL DEFAULT 0,
+    gap_from INTEGER,
+    gap_to INTEGER
   );
   CREATE TABLE IF NOT EXISTS USERS (
     id TEXT PRIMARY KEY NOT NULL,
@@ -42,15 +53,20 @@ const CREATE = `CREATE TABLE IF NOT EXISTS SITE (
     may_leech INTEGER NOT NULL,
     upload_factor REAL NOT NULL,
     download_factor REAL NOT NULL,
-    peers_per_content INTEGER
+    peers_per_content INTEGER,
+    max_downloads INTEGER
   ) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS SITE_CONTENTS (
     sha1 TEXT PRIMARY KEY NOT NULL,
     number INTEGER NOT NULL UNIQUE,
     upload_factor REAL NOT NULL,
-    download_factor REAL NOT NULL
+    download_factor REAL NOT NULL,
+    second_hash TEXT,
+    removal_reason TEXT
   ) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS WITH_FACTORS ON SITE_CONTENTS (sha1) WHERE ${HAS_FACTORS};
+  CREATE INDEX IF NOT EXISTS WITH_SECOND_HASH ON SITE_CONTENTS (second_hash) WHERE second_hash IS NOT NULL;
+  CREATE INDEX IF NOT EXISTS WITH_NOTES ON SITE_CONTENTS (sha1) WHERE ${HAS_NOTES};
   CREATE TABLE IF NOT EXISTS TOTALS (
     key INTEGER PRIMARY KEY,
     uploaded INTEGER NOT NULL,
@@ -61,73 +77,38 @@ const CREATE = `CREATE TABLE IF NOT EXISTS SITE (
     completions INTEGER NOT NULL,
     seeded_until INTEGER NOT NULL,
     changed INTEGER,
-    baselines BLOB NOT NULL
+    baselines BLOB NOT NULL,
+    touched INTEGER,
+    implausible_upload INTEGER NOT NULL DEFAULT 0,
+    implausible_download INTEGER NOT NULL DEFAULT 0,
+    own_upload_factor REAL NOT NULL DEFAULT 1,
+    own_download_factor REAL NOT NULL DEFAULT 1
   );
-  CREATE INDEX IF NOT EXISTS TOTALS_CHANGED ON TOTALS (changed) WHERE changed IS NOT NULL;`;
-
-/**
- * What feature level 4 adds. Its first operation does that, so that members of release 0.3.0 can read the tables until then.
- *
- * - SITE: a restore has lost the reports between `gap_from` and `gap_to`, in seconds of cluster time.
- * - TOTALS: `touched` is the number of the last operation that changed the present clients, unless that is `changed`. So most reports
- *   change only one index, and the feed of clients is in the order of `ifnull(touched, changed)`.
- * - PRESENT has `number of the content << 32 | number of the user` for the rows of TOTALS with present clients.
- * - REMOVED_USERS tells the feed of clients that the rows of a user are gone.
- */
-const ADD_LEVEL_4 = `ALTER TABLE main.SITE ADD denied_client_prefixes TEXT NOT NULL DEFAULT '[]';
-  ALTER TABLE main.SITE ADD max_downloads INTEGER NOT NULL DEFAULT 0;
-  ALTER TABLE main.SITE ADD gap_from INTEGER;
-  ALTER TABLE main.SITE ADD gap_to INTEGER;
-  ALTER TABLE main.USERS ADD max_downloads INTEGER;
-  ALTER TABLE main.SITE_CONTENTS ADD second_hash TEXT;
-  ALTER TABLE main.SITE_CONTENTS ADD removal_reason TEXT;
-  ALTER TABLE main.TOTALS ADD touched INTEGER;
-  ALTER TABLE main.TOTALS ADD implausible_upload INTEGER NOT NULL DEFAULT 0;
-  ALTER TABLE main.TOTALS ADD implausible_download INTEGER NOT NULL DEFAULT 0;
-  ALTER TABLE main.TOTALS ADD own_upload_factor REAL NOT NULL DEFAULT 1;
-  ALTER TABLE main.TOTALS ADD own_download_factor REAL NOT NULL DEFAULT 1;
-  CREATE INDEX WITH_SECOND_HASH ON SITE_CONTENTS (second_hash) WHERE second_hash IS NOT NULL;
-  CREATE INDEX WITH_NOTES ON SITE_CONTENTS (sha1) WHERE ${HAS_NOTES};
-  CREATE INDEX TOTALS_TOUCHED ON TOTALS (touched) WHERE touched IS NOT NULL;
-  CREATE TABLE PRESENT (place INTEGER PRIMARY KEY);
-  CREATE TABLE REMOVED_USERS (removed INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE);`;
+  CREATE INDEX IF NOT EXISTS TOTALS_CHANGED ON TOTALS (changed) WHERE changed IS NOT NULL;
+  CREATE INDEX IF NOT EXISTS TOTALS_TOUCHED ON TOTALS (touched) WHERE touched IS NOT NULL;
+  CREATE TABLE IF NOT EXISTS PRESENT (place INTEGER PRIMARY KEY);
+  CREATE TABLE IF NOT EXISTS REMOVED_USERS (removed INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE);`;
 
 /** The rows of PRESENT with those of TOTALS. */
 export const PRESENT_TOTALS = 'PRESENT CROSS JOIN TOTALS ON key = ((place & 0xffffffff) << 32 | (place >> 32))';
 
-/** Creates the tables unless they exist. Release 0.2.0 then refuses the file and its backups, which it would serve to everybody. */
+/** Creates the tables unless they exist. A program that cannot read them then refuses the file and its backups. */
 export function createPrivateTables(db: DatabaseSync): void {
   db.exec(CREATE);
-  requireLevel(db, LEVELS.privateTracker);
-}
-
-/** Adds what level 4 needs, unless the tables have it. Call this in a transaction. Release 0.3.0 then refuses the file. */
-export function addLevel4(db: DatabaseSync): void {
-  if (hasLevel4(db)) return;
-  db.exec(ADD_LEVEL_4);
   requireLevel(db, LEVELS.presentClients);
 }
 
-/** Replaces the tables by empty ones with the same columns as those in an attached file, or by none. */
+/** Replaces the tables by empty ones if an attached file has them, and otherwise by none. */
 export function prepareTablesLike(db: DatabaseSync, schema: string): void {
   for (const name of ['SITE', 'USERS', 'SITE_CONTENTS', 'TOTALS', 'PRESENT', 'REMOVED_USERS']) {
     db.exec(`DROP TABLE IF EXISTS main.${name}`);
   }
   if (hasPrivateTables(db, schema)) createPrivateTables(db);
-  if (hasLevel4(db, schema)) addLevel4(db);
-}
-
-export function hasLevel4(db: DatabaseSync, schema = 'main'): boolean {
-  return hasTable(db, schema, 'PRESENT');
 }
 
 /** @param schema a name of an attached file */
 export function hasPrivateTables(db: DatabaseSync, schema = 'main'): boolean {
-  return hasTable(db, schema, 'SITE');
-}
-
-function hasTable(db: DatabaseSync, schema: string, name: string): boolean {
-  return db.prepare(`SELECT 1 FROM ${schema}.sqlite_schema WHERE name = ?`).get(name) !== undefined;
+  return db.prepare(`SELECT 1 FROM ${schema}.sqlite_schema WHERE name = 'SITE'`).get() !== undefined;
 }
 
 /**
@@ -136,10 +117,7 @@ function hasTable(db: DatabaseSync, schema: string, name: string): boolean {
  */
 export function noteRestore(db: DatabaseSync, { from, to }: Gap): void {
   if (!hasPrivateTables(db)) return;
-  db.exec('BEGIN');
-  addLevel4(db);
   db.prepare('UPDATE SITE SET feed_id = ?, gap_from = ?, gap_to = ?').run(newFeedId(), from, to);
-  db.exec('COMMIT');
 }
 
 export interface SiteRow extends Site {
@@ -157,8 +135,8 @@ export function readSite(db: DatabaseSync): SiteRow {
     downloadFactor: row.download_factor as number,
     peersPerContent: row.peers_per_content as number,
     clientPrefixes: JSON.parse(row.client_prefixes as string),
-    deniedClientPrefixes: JSON.parse((row.denied_client_prefixes ?? '[]') as string),
-    maxDownloads: (row.max_downloads ?? 0) as number,
+    deniedClientPrefixes: JSON.parse(row.denied_client_prefixes as string),
+    maxDownloads: row.max_downloads as number,
     gap: typeof row.gap_from === 'number' ? { from: row.gap_from, to: row.gap_to as number } : undefined,
     feedId: row.feed_id as string,
     operations: row.operations as number,
@@ -176,6 +154,6 @@ export function userOf(row: Record<string, unknown>): User {
     uploadFactor: row.upload_factor as number,
     downloadFactor: row.download_factor as number,
     peersPerContent: row.peers_per_content as number | null,
-    maxDownloads: (row.max_downloads ?? null) as number | null,
+    maxDownloads: row.max_downloads as number | null,
   };
 }

@@ -1,10 +1,9 @@
 import type { DatabaseSync } from 'node:sqlite';
+import { isOfLevel3 } from '../../base/log/old-operations.ts';
 import {
-  isOfLevel3,
+  isOfClientAt,
   KIND,
   KIND_DEPARTURE,
-  KIND_LEVEL_3_REPORT,
-  KIND_REPORT,
   type LoggedChange,
   readChange,
 } from '../../base/log/private-operations.ts';
@@ -14,14 +13,7 @@ import { type Baseline, IS_HYBRID, isListed, unlist } from '../../state/users/ba
 import { credit } from './counting/credit.ts';
 import { adoptBaselines } from './level-3/adopt.ts';
 import { creditAtLevel3 } from './level-3/credit.ts';
-import {
-  addLevel4,
-  createPrivateTables,
-  hasLevel4,
-  hasPrivateTables,
-  readSite,
-  type SiteRow,
-} from './private-tables.ts';
+import { createPrivateTables, hasPrivateTables, readSite, type SiteRow } from './private-tables.ts';
 import { type Numbered, SiteRows } from './site-rows.ts';
 import { type TotalsRow, TotalsRows } from './totals-rows.ts';
 
@@ -34,7 +26,6 @@ const BUSY_CACHE_KIB = 32 << 10;
 interface Tables {
   readonly site: SiteRows;
   readonly totals: TotalsRows;
-  readonly hasLevel4: boolean;
   /** `SITE.operations` as this writer left it. Any other value means that a snapshot has replaced the tables. */
   operations: number;
 }
@@ -58,8 +49,6 @@ export class PrivateWriter {
   readonly #users: (Numbered | undefined)[] = [];
   readonly #contents: Numbered[] = [];
   #count = 0;
-  /** Whether an operation of level 4 has been taken since the tables were last opened. */
-  #needsLevel4 = false;
 
   constructor(db: DatabaseSync) {
     this.#db = db;
@@ -67,16 +56,13 @@ export class PrivateWriter {
 
   /** Takes the operation at `at`. @throws {BatchError} */
   add(batch: Uint8Array, at: number): void {
-    const kind = batch[at + KIND];
-    if (kind === KIND_REPORT || kind === KIND_LEVEL_3_REPORT || kind === KIND_DEPARTURE) {
-      this.#needsLevel4 ||= !isOfLevel3(batch, at);
+    if (isOfClientAt(batch, at)) {
       this.#batches[this.#count] = batch;
       this.#offsets[this.#count] = at;
       if (++this.#count === MAX_GATHERED) this.finish();
     } else {
       this.finish();
-      this.#needsLevel4 ||= !isOfLevel3(batch, at);
-      this.#change(readChange(batch, at));
+      this.#change(readChange(batch, at), batch[at + KIND]);
     }
   }
 
@@ -134,11 +120,8 @@ export class PrivateWriter {
 
   #open(operations: number): Tables {
     const db = this.#db;
-    if (this.#needsLevel4) addLevel4(db);
-    this.#needsLevel4 = false;
-    const has = hasLevel4(db);
-    if (this.#tables?.operations !== operations || this.#tables.hasLevel4 !== has) {
-      this.#tables = { site: new SiteRows(db, has), totals: new TotalsRows(db, has), hasLevel4: has, operations };
+    if (this.#tables?.operations !== operations) {
+      this.#tables = { site: new SiteRows(db), totals: new TotalsRows(db), operations };
     }
     return this.#tables;
   }
@@ -149,13 +132,13 @@ export class PrivateWriter {
     if (-size < BUSY_CACHE_KIB) this.#db.exec(`PRAGMA cache_size = -${BUSY_CACHE_KIB}`);
   }
 
-  #change({ site, removeUsers, users, contents, totals, feedId }: LoggedChange): void {
+  #change({ site, removeUsers, users, contents, totals, feedId }: LoggedChange, kind: number): void {
     createPrivateTables(this.#db);
     const tables = this.#open(readSite(this.#db).operations);
     tables.site.saveSite(site, feedId);
     tables.operations++;
     // Each entry of a feed has its own position.
-    for (const id of removeUsers) tables.site.removeUser(id, tables.hasLevel4 ? ++tables.operations : 0);
+    for (const id of removeUsers) tables.site.removeUser(id, isOfLevel3(kind) ? undefined : ++tables.operations);
     for (const user of users) tables.site.saveUser(user);
     for (const content of contents) tables.site.saveContent(content);
     for (const { user: id, sha1, ...values } of totals) {

@@ -16,14 +16,12 @@ export interface Numbered extends Factors {
 /** Reads and writes the rows of SITE, USERS and SITE_CONTENTS. Make a new one when a snapshot has replaced them. */
 export class SiteRows {
   readonly #sql: ReturnType<typeof prepare>;
-  readonly #ofLevel4: ReturnType<typeof prepareLevel4> | undefined;
   /** By `Report.user` and `Report.content`. */
   readonly #users = new Map<string, Numbered>();
   readonly #contents = new Map<string, Numbered>();
 
-  constructor(db: DatabaseSync, hasLevel4: boolean) {
+  constructor(db: DatabaseSync) {
     this.#sql = prepare(db);
-    this.#ofLevel4 = hasLevel4 ? prepareLevel4(db) : undefined;
   }
 
   user(id: string): Numbered | undefined {
@@ -37,7 +35,7 @@ export class SiteRows {
     const sha1 = hexOfText(content);
     const { content: select, saveContent } = this.#sql;
     const stored = select.get(sha1);
-    if (stored === undefined) saveContent.run(sha1, 1, 1);
+    if (stored === undefined) saveContent.run(sha1, 1, 1, null, null);
     return cached(this.#contents, content, (stored ?? select.get(sha1)) as unknown as Numbered);
   }
 
@@ -52,33 +50,31 @@ export class SiteRows {
 
   saveSite(site: Site, feedId: string): void {
     const { isPrivate, uploadFactor, downloadFactor, peersPerContent, clientPrefixes } = site;
-    const prefixes = JSON.stringify(clientPrefixes);
-    this.#sql.saveSite.run(Number(isPrivate), uploadFactor, downloadFactor, peersPerContent, prefixes, feedId);
-    this.#ofLevel4?.saveSite.run(JSON.stringify(site.deniedClientPrefixes), site.maxDownloads);
+    const rules = [peersPerContent, JSON.stringify(clientPrefixes), JSON.stringify(site.deniedClientPrefixes)];
+    this.#sql.saveSite.run(Number(isPrivate), uploadFactor, downloadFactor, ...rules, site.maxDownloads, feedId);
   }
 
   saveUser(user: User): void {
     const { id, keyHash, expiresAt, isEnabled, mayLeech, uploadFactor, downloadFactor, peersPerContent } = user;
     const rights = [Number(isEnabled), Number(mayLeech)];
-    this.#sql.saveUser.run(id, keyHash, expiresAt, ...rights, uploadFactor, downloadFactor, peersPerContent);
-    this.#ofLevel4?.saveUser.run(user.maxDownloads, id);
+    const limits = [peersPerContent, user.maxDownloads];
+    this.#sql.saveUser.run(id, keyHash, expiresAt, ...rights, uploadFactor, downloadFactor, ...limits);
     this.#users.delete(id);
   }
 
-  /** @param position of the removal in the feed of clients */
-  removeUser(id: string, position: number): void {
+  /** @param position of the removal in the feed of clients, if it has one */
+  removeUser(id: string, position: number | undefined): void {
     const user = this.user(id);
     if (user === undefined) return;
-    this.#ofLevel4?.removePresent.run(user.number);
-    this.#ofLevel4?.noteRemoval.run(position, id);
+    this.#sql.removePresent.run(user.number);
+    if (position !== undefined) this.#sql.noteRemoval.run(position, id);
     this.#sql.removeTotals.run(user.number);
     this.#sql.removeUser.run(id);
     this.#users.delete(id);
   }
 
   saveContent({ sha1, uploadFactor, downloadFactor, secondHash, removalReason }: LoggedContent): void {
-    this.#sql.saveContent.run(sha1, uploadFactor, downloadFactor);
-    this.#ofLevel4?.saveContent.run(secondHash, removalReason, sha1);
+    this.#sql.saveContent.run(sha1, uploadFactor, downloadFactor, secondHash, removalReason);
     this.#contents.delete(textOfHex(sha1));
   }
 }
@@ -96,35 +92,27 @@ function prepare(db: DatabaseSync) {
   const numbered = 'number, upload_factor AS uploadFactor, download_factor AS downloadFactor';
   const nextNumber = (table: string) => `(SELECT ifnull(max(number), 0) + 1 FROM ${table})`;
   const factors = 'upload_factor, download_factor';
-  const ofSite = `is_private, ${factors}, peers_per_content, client_prefixes`;
-  const ofUser = `key_hash, expires_at, is_enabled, may_leech, ${factors}, peers_per_content`;
+  const ofSite = `is_private, ${factors}, peers_per_content, client_prefixes, denied_client_prefixes, max_downloads`;
+  const ofUser = `key_hash, expires_at, is_enabled, may_leech, ${factors}, peers_per_content, max_downloads`;
+  const ofContent = `${factors}, second_hash, removal_reason`;
   return {
     user: db.prepare(`SELECT ${numbered} FROM USERS WHERE id = ?`),
     content: db.prepare(`SELECT ${numbered} FROM SITE_CONTENTS WHERE sha1 = ?`),
     saveOperations: sql('UPDATE SITE SET operations = ?'),
     saveSite: sql(
-      `INSERT INTO SITE (only, ${ofSite}, feed_id, operations) VALUES (1, ?1, ?2, ?3, ?4, ?5, ?6, 0)
-       ON CONFLICT DO UPDATE SET (${ofSite}) = (?1, ?2, ?3, ?4, ?5)`,
+      `INSERT INTO SITE (only, ${ofSite}, feed_id, operations) VALUES (1, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, 0)
+       ON CONFLICT DO UPDATE SET (${ofSite}) = (?1, ?2, ?3, ?4, ?5, ?6, ?7)`,
     ),
     saveUser: sql(
-      `INSERT INTO USERS (id, number, ${ofUser}) VALUES (?1, ${nextNumber('USERS')}, ?2, ?3, ?4, ?5, ?6, ?7, ?8)
-       ON CONFLICT (id) DO UPDATE SET (${ofUser}) = (?2, ?3, ?4, ?5, ?6, ?7, ?8)`,
+      `INSERT INTO USERS (id, number, ${ofUser}) VALUES (?1, ${nextNumber('USERS')}, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)
+       ON CONFLICT (id) DO UPDATE SET (${ofUser}) = (?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)`,
     ),
     removeUser: sql('DELETE FROM USERS WHERE id = ?'),
     removeTotals: sql(`DELETE FROM TOTALS WHERE ${OF_USER}`),
     saveContent: sql(
-      `INSERT INTO SITE_CONTENTS (sha1, number, ${factors}) VALUES (?1, ${nextNumber('SITE_CONTENTS')}, ?2, ?3)
-       ON CONFLICT (sha1) DO UPDATE SET (${factors}) = (?2, ?3)`,
+      `INSERT INTO SITE_CONTENTS (sha1, number, ${ofContent}) VALUES (?1, ${nextNumber('SITE_CONTENTS')}, ?2, ?3, ?4, ?5)
+       ON CONFLICT (sha1) DO UPDATE SET (${ofContent}) = (?2, ?3, ?4, ?5)`,
     ),
-  };
-}
-
-function prepareLevel4(db: DatabaseSync) {
-  const sql = (text: string) => prepareWithBigInts(db, text);
-  return {
-    saveSite: sql('UPDATE SITE SET denied_client_prefixes = ?, max_downloads = ?'),
-    saveUser: sql('UPDATE USERS SET max_downloads = ? WHERE id = ?'),
-    saveContent: sql('UPDATE SITE_CONTENTS SET second_hash = ?, removal_reason = ? WHERE sha1 = ?'),
     removePresent: sql(
       `DELETE FROM PRESENT WHERE place IN (SELECT (key & 0xffffffff) << 32 | ?1 FROM TOTALS WHERE ${OF_USER})`,
     ),

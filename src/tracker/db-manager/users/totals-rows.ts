@@ -31,38 +31,39 @@ export class TotalsRow {
     this.seedingSeconds = stored[6];
     this.completions = stored[7];
     this.seededUntil = stored[8];
-    this.touched = stored[9] ?? null;
-    this.implausibleUpload = stored[10] ?? 0;
-    this.implausibleDownload = stored[11] ?? 0;
-    this.uploadFactor = stored[12] ?? 1;
-    this.downloadFactor = stored[13] ?? 1;
+    this.touched = stored[9];
+    this.implausibleUpload = stored[10];
+    this.implausibleDownload = stored[11];
+    this.uploadFactor = stored[12];
+    this.downloadFactor = stored[13];
     this.wasPresent = this.baselines.some(isListed);
   }
 }
 
-const COLUMNS_OF_LEVEL_3 = `baselines, changed, uploaded, downloaded, credited_upload, credited_download, seeding_seconds,
-  completions, seeded_until`;
-const COLUMNS = `${COLUMNS_OF_LEVEL_3}, touched, implausible_upload, implausible_download, own_upload_factor, own_download_factor`;
-type StoredRow = readonly [baselines: Uint8Array, changed: number | null, ...numbers: number[]];
-const NO_ROW: StoredRow = [new Uint8Array(0), null, 0, 0, 0, 0, 0, 0, 0];
+const COLUMNS = `baselines, changed, uploaded, downloaded, credited_upload, credited_download, seeding_seconds, completions,
+  seeded_until, touched, implausible_upload, implausible_download, own_upload_factor, own_download_factor`;
+type StoredRow = readonly [
+  baselines: Uint8Array,
+  changed: number | null,
+  ...totals: [number, number, number, number, number, number, number],
+  touched: number | null,
+  ...more: [number, number, number, number],
+];
+const NO_ROW: StoredRow = [new Uint8Array(0), null, 0, 0, 0, 0, 0, 0, 0, null, 0, 0, 1, 1];
 
 /** Reads and writes the rows of TOTALS by the numbers of user and content, and keeps PRESENT in step. */
 export class TotalsRows {
   readonly #select: StatementSync;
   readonly #save: Statement;
-  readonly #values: number;
-  readonly #present: { readonly add: Statement; readonly remove: Statement } | undefined;
+  readonly #present: { readonly add: Statement; readonly remove: Statement };
 
-  constructor(db: DatabaseSync, hasLevel4: boolean) {
-    const columns = hasLevel4 ? COLUMNS : COLUMNS_OF_LEVEL_3;
-    this.#values = columns.split(',').length;
-    this.#select = db.prepare(`SELECT ${columns} FROM TOTALS WHERE key = ? << 32 | ?`);
+  constructor(db: DatabaseSync) {
+    this.#select = db.prepare(`SELECT ${COLUMNS} FROM TOTALS WHERE key = ? << 32 | ?`);
     this.#select.setReturnArrays(true);
     const sql = (text: string) => prepareWithBigInts(db, text);
     this.#save = sql(
-      `INSERT OR REPLACE INTO TOTALS (key, ${columns}) VALUES (? << 32 | ?${', ?'.repeat(this.#values)})`,
+      `INSERT OR REPLACE INTO TOTALS (key, ${COLUMNS}) VALUES (? << 32 | ?${', ?'.repeat(NO_ROW.length)})`,
     );
-    if (!hasLevel4) return;
     this.#present = {
       add: sql('INSERT INTO PRESENT VALUES (? << 32 | ?)'),
       remove: sql('DELETE FROM PRESENT WHERE place = ? << 32 | ?'),
@@ -90,9 +91,8 @@ export class TotalsRows {
       row.uploadFactor,
       row.downloadFactor,
     ];
-    values.length = this.#values;
     this.#save.run(user, content, ...values);
     if (row.baselines.some(isListed) !== row.wasPresent)
-      this.#present?.[row.wasPresent ? 'remove' : 'add'].run(content, user);
+      this.#present[row.wasPresent ? 'remove' : 'add'].run(content, user);
   }
 }

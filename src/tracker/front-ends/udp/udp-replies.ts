@@ -123,7 +123,7 @@ export class UdpReplies {
   connect(slot: number, now: number): void {
     const { received, outgoing, family } = this.#socket;
     const ids = this.#state.connectionIds!;
-    ids.issue(family, received.endpointWords, this.#addressWord(slot), now, this.#state.featureLevel);
+    ids.issue(family, received.endpointWords, this.#addressWord(slot), now);
     const to = this.#reserve(received.endpointWords, slot * ENDPOINT_WORDS) * outgoing.stride;
     this.#socket.queue(writeConnectReply(outgoing.view, to, transactionOf(received, slot), ids.high, ids.low));
     this.#connects++;
@@ -132,11 +132,10 @@ export class UdpReplies {
   /** Returns true if the connection ID is valid. Otherwise do not reply at all, since the source address may be forged. */
   hasValidId(slot: number, now: number): boolean {
     const { received, family } = this.#socket;
-    const { connectionIds: ids, featureLevel } = this.#state;
+    const ids = this.#state.connectionIds;
     const high = received.view.getInt32(slot * received.stride);
     const low = received.view.getInt32(slot * received.stride + 4);
-    if (ids?.isValid(high, low, family, received.endpointWords, this.#addressWord(slot), now, featureLevel))
-      return true;
+    if (ids?.isValid(high, low, family, received.endpointWords, this.#addressWord(slot), now)) return true;
     this.#counters[COUNTER.udpBadConnectionId]++;
     return false;
   }

@@ -157,15 +157,15 @@ test('the browsers of a dead instance are forgotten, and a restarted one learns 
   assert.deepEqual(counts(0), [0, 0]);
 });
 
-test('an instance of an earlier release gets no messages, and idle instances send none', async () => {
+test('a dead instance gets no messages, and idle instances send none', async () => {
   const all = new TestSwitchboards(3);
-  await all.follow({ old: 2 });
+  await all.follow({ dead: 2 });
   new TestBrowser(all.boards[0]).send(announceOf('a', 5));
   await all.deliver();
   assert.ok(!all.receivers.includes(2));
   const sent = all.receivers.length;
   for (const board of all.boards) board.turn();
-  await all.follow({ old: 2 });
+  await all.follow({ dead: 2 });
   assert.equal(all.receivers.length, sent);
 });
 

@@ -1,6 +1,5 @@
 import type { ClusterStatus, MemberId } from '../../../cluster/replicated-log.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
-import { LEVELS } from '../../base/feature-levels.ts';
 import {
   type ClientMessage,
   encodeAnnounceReply,
@@ -87,9 +86,7 @@ export class Switchboard {
 
   /** Greets instances that have come alive, and forgets the browsers of the dead. */
   follow({ self, members }: ClusterStatus): void {
-    const living = members
-      .filter(({ id, alive, supportedLevel = 0 }) => id !== self && alive && supportedLevel >= LEVELS.browsers)
-      .map(({ id }) => id);
+    const living = members.filter(({ id, alive }) => id !== self && alive).map(({ id }) => id);
     for (const [id, other] of this.#others) {
       if (living.includes(id)) continue;
       other.close();

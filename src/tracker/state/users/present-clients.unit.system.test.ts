@@ -17,8 +17,8 @@ const limit = 100;
 const peer = (id: number) => ({ peer_id: `-XY1000-${String(id).padStart(12, '0')}` });
 const libtorrent = { peer_id: '-LT2080-abcdefghijkl', key: 'AB' };
 
-async function site(t: TestContext, level?: number) {
-  const made = await privateCluster(t, level);
+async function site(t: TestContext) {
+  const made = await privateCluster(t);
   const { cluster, tables, ask } = made;
   const announce = async (...announces: Fields[]) => {
     for (const fields of announces) assert.match(await ask(fields), ANSWERED);
@@ -312,16 +312,6 @@ it("only a content that is not served gets the words by which users' tools delet
   for (const reason of Object.values(others)) {
     assert.doesNotMatch(typeof reason === 'string' ? reason : reason(2), /registered|found|exist|unknown|deleted/i);
   }
-});
-
-it('below level 4 a change that needs it is refused, and clients continue when the level rises', async (t) => {
-  const { raiseTo, change, announce, totals, places } = await site(t, 3);
-  await change({ site: { peersPerContent: 1, maxDownloads: 0 } });
-  await assert.rejects(change({ site: { maxDownloads: 1 } }));
-  await announce({ event: 'started', key: 1 }, { key: 1, uploaded: 100 });
-  raiseTo(4);
-  await announce({ key: 2, uploaded: 150, from: 8 });
-  assert.deepEqual([await totals(), await places()], [['61: 150'], ['a 192.0.2.8 1']]);
 });
 
 it('a copy that is built from the feed equals the lists, and all instances count the same downloads', async (t) => {

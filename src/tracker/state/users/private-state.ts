@@ -1,8 +1,7 @@
 import {
-  isOfLevel3,
+  isOfClientAt,
   KIND,
   KIND_DEPARTURE,
-  KIND_LEVEL_3_REPORT,
   KIND_REPORT,
   type LoggedChange,
   readChange,
@@ -11,7 +10,6 @@ import { readClientKey, readReport, textOfHex } from '../../base/log/reports.ts'
 import { NEW_SITE, type Site, type User } from '../../base/user-records.ts';
 import { DIGEST_SEED, mix, StateHash } from '../../swarms/state-hash.ts';
 import type { ContentAdmission } from '../content-admission.ts';
-import { LimitedClients } from './limited-clients.ts';
 import { PresentClients } from './present-clients.ts';
 import { type ContentNotes, SiteContents } from './site-contents.ts';
 
@@ -22,14 +20,7 @@ export class PrivateState {
   /** Hash of the site, its users and its contents. It is zero in a cluster that has none. */
   readonly hash = new StateHash();
   readonly clients = new PresentClients();
-  /** Takes the place of `clients` below feature level 4. */
-  readonly limitedClients = new LimitedClients();
   readonly contents: SiteContents;
-  /**
-   * True once the log or the tables have something of level 4. After a restore, that is earlier than the cluster has
-   * the level.
-   */
-  hasLevel4 = false;
   /** Called when the site has changed or was loaded. */
   onSite: () => void = () => {};
   /** True if this instance must never serve as an open tracker, whatever the log says. */
@@ -37,8 +28,6 @@ export class PrivateState {
   #site = NEW_SITE;
   readonly #byId = new Map<string, User>();
   readonly #byKeyHash = new Map<string, User>();
-  /** Whether a user has had a limit of their own. Without any limit, reports of level 3 need not be read. */
-  #hasUserLimits = false;
 
   constructor(admission: ContentAdmission) {
     this.contents = new SiteContents(admission);
@@ -77,19 +66,14 @@ export class PrivateState {
 
   /** Applies the operation PRIVATE at `at`. @param now seconds of cluster time @throws {BatchError} */
   apply(batch: Uint8Array, at: number, now: number): void {
-    this.hasLevel4 ||= !isOfLevel3(batch, at);
     const kind = batch[at + KIND];
     if (kind === KIND_REPORT) {
       const report = readReport(batch, at);
       if (this.#byId.has(report.user)) this.clients.note(report);
     } else if (kind === KIND_DEPARTURE) {
       this.clients.depart(readClientKey(batch, at), now);
-    } else if (kind !== KIND_LEVEL_3_REPORT) {
+    } else if (!isOfClientAt(batch, at)) {
       this.#change(readChange(batch, at));
-    } else if (this.#hasLimits) {
-      const report = readReport(batch, at);
-      const user = this.#byId.get(report.user);
-      if (user !== undefined && this.limitOf(user) > 0) this.limitedClients.note(report);
     }
   }
 
@@ -97,25 +81,15 @@ export class PrivateState {
     this.#site = NEW_SITE;
     this.#byId.clear();
     this.#byKeyHash.clear();
-    this.#hasUserLimits = false;
-    this.hasLevel4 = false;
     this.clients.clear();
-    this.limitedClients.clear();
     this.contents.clear();
     this.hash.clear();
-  }
-
-  get #hasLimits(): boolean {
-    return this.#site.peersPerContent > 0 || this.#hasUserLimits;
   }
 
   #change({ site, removeUsers, users, contents }: LoggedChange): void {
     this.setSite(site);
     this.clients.forget(removeUsers);
-    for (const id of removeUsers) {
-      this.#remove(id);
-      this.limitedClients.forget(id);
-    }
+    for (const id of removeUsers) this.#remove(id);
     for (const user of users) this.putUser(user);
     for (const content of contents) {
       this.putContent(content);
@@ -146,7 +120,6 @@ export class PrivateState {
     this.#remove(user.id);
     this.#byId.set(user.id, user);
     if (user.keyHash !== null) this.#byKeyHash.set(user.keyHash, user);
-    if (user.peersPerContent) this.#hasUserLimits = true;
     this.hash.toggle(digestOfUser(user), 1);
   }
 
@@ -160,7 +133,7 @@ export class PrivateState {
   }
 }
 
-// Members of release 0.3.0 compare their hashes with ours, so the fields of level 4 count only if they are set.
+// Members compare these digests during an upgrade, so they must not change.
 function digestOfSite(site: Site): number {
   const { isPrivate, uploadFactor, downloadFactor, peersPerContent, clientPrefixes } = site;
   const { maxDownloads, deniedClientPrefixes } = site;

@@ -1,5 +1,5 @@
 // A question is its kind alone. A report is its kind, and then the fields of `Activity` in their order, each as u64.
-// Later releases may append fields. Releases up to 0.6.0 ignore both kinds.
+// Later releases may append fields.
 
 import { MalformedError, WireReader, WireWriter } from '../../../cluster/transport/wire.ts';
 import { KIND_ACTIVITY_REPORT } from '../../base/messages/forward-messages.ts';

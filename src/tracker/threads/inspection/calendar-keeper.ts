@@ -18,7 +18,7 @@ import type { ClusterClock } from '../../state/cluster-clock.ts';
 
 const CALENDAR_FILE = 'calendar.json';
 
-/** A slave repeats its question this often. A master of release 0.8.0 never answers. */
+/** A slave repeats its question this often. A master of feature level 5 never answers. */
 const ASK_EVERY_MS = 500;
 /** The kind, and two times. */
 const HEAD_BYTES = 17;

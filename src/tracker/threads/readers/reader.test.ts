@@ -41,10 +41,10 @@ test('a reader answers connects and unchanged announces without the writer, and 
 
 test('a reader answers a peer that was silent for long, and the log learns that it is alive', async (t) => {
   const { cluster, master, reader, settle } = await stage(t);
-  const { table, connectionIds, featureLevel } = master.state;
+  const { table, connectionIds } = master.state;
   await cluster.pass(200_000);
   master.service.answerHeld();
-  connectionIds!.issue(4, new Int32Array(Uint8Array.of(127, 0, 0, 7).buffer), 0, 200, featureLevel);
+  connectionIds!.issue(4, new Int32Array(Uint8Array.of(127, 0, 0, 7).buffer), 0, 200);
   const connectionId = BigInt.asUintN(64, (BigInt(connectionIds!.high) << 32n) | BigInt(connectionIds!.low >>> 0));
   reader.socket.arrive(cluster.announce(1, { connectionId }));
   assert.deepEqual(idsOf(reader.ownReplies), [1]);

@@ -8,9 +8,6 @@ import {
 } from '../../base/messages/forward-messages.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
 
-/** In a new cluster the feature level rises a moment after the first election. That is not worth a warning. */
-const QUIET_MS = 3_000;
-
 /** Makes the cluster private for an instance that must not serve an open one. @returns a function to call several times a second */
 export function becomePrivate(
   users: PrivateState,
@@ -18,7 +15,7 @@ export function becomePrivate(
   logger: Logger,
 ): () => Promise<void> {
   let isAsking = false;
-  let warnAt: number | undefined;
+  let hasWarned = false;
   return async () => {
     if (!users.isWaiting || isAsking) return;
     isAsking = true;
@@ -26,10 +23,9 @@ export function becomePrivate(
     isAsking = false;
     if (outcome.status === STATUS_DONE) return;
     const { code, message } = bodyOf<Problem>(outcome);
-    if (code !== 'OLD_MEMBERS') return;
-    warnAt ??= performance.now() + QUIET_MS;
-    if (performance.now() < warnAt) return;
-    warnAt = Number.POSITIVE_INFINITY;
+    // A master that supports only level 5 keeps a lower level as long as a dead member does.
+    if (code !== 'OLD_MEMBERS' || hasWarned) return;
+    hasWarned = true;
     logger.warn(
       `this instance serves no clients until the cluster is private, and the others are open to all: ${message}`,
     );

@@ -54,7 +54,7 @@ async function main(options: ServeOptions): Promise<void> {
   const state = newState(options);
   const memory = new IdleMemory(await tuneMemory(state));
   notify<ServeNotice>({ type: 'loaded' });
-  const log = await connectLog(options, state);
+  const log = await connectLog(options);
   const groupGate = new GroupGate(log);
   const applied = await loadTables(options, state, log, logger);
   const parts = startAnswering({ options, logger, state, memory, log, groupGate, applied });
@@ -80,14 +80,10 @@ function newState({ serving, counters }: ServeOptions): TrackerState {
   return state;
 }
 
-async function connectLog(options: ServeOptions, state: TrackerState): Promise<LogClient> {
+async function connectLog(options: ServeOptions): Promise<LogClient> {
   const log = await LogClient.connect(options.log);
   // Until the main thread ends this one, clients get no answers, but their sockets stay open.
   log.failed.then(reportFailure);
-  state.featureLevel = log.status.featureLevel;
-  log.on('members', ({ featureLevel }) => {
-    state.featureLevel = featureLevel;
-  });
   return log;
 }
 

@@ -6,7 +6,7 @@ import { Command } from '../command.tsx';
 
 /** Shows the URLs of all members, to copy into a client or into `mktorrent`. */
 export function AnnounceUrls() {
-  const { announceUrls = [] } = cluster.value!;
+  const { announceUrls } = cluster.value!;
   if (announceUrls.length === 0) return null;
   // Clients read one URL per line, and an empty line begins a new tier.
   const list = announceUrls.join('\n\n');

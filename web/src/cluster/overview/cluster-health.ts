@@ -2,7 +2,6 @@
 
 import type { Cluster, Member } from '../../../../src/api/schemas.ts';
 import { warningsOf } from '../../../../src/api/warnings/cluster-warnings.ts';
-import { quorumOf } from '../../../../src/api/warnings/member-advice.ts';
 import type { ClusterWarning } from '../../../../src/api/warnings/warning-types.ts';
 
 export interface ClusterHealth {
@@ -20,7 +19,7 @@ export interface ClusterHealth {
 export function healthOf(cluster: Cluster): ClusterHealth {
   const voters = cluster.members.filter(({ voter }) => voter);
   const votersAlive = voters.filter(({ alive }) => alive).length;
-  const quorum = quorumOf(cluster);
+  const { quorum } = cluster;
   const warnings = warningsOf(cluster);
   return {
     state: stateOf(warnings, votersAlive >= quorum),
@@ -37,7 +36,7 @@ export function commitRuleText(cluster: Cluster): string {
   // With etcd, no member reports a rule. With Raft, at least the answering one does.
   if (cluster.members.every(({ commit }) => commit === undefined)) return 'Commit rule: a majority of etcd must agree';
   const voters = cluster.members.filter(({ voter }) => voter);
-  if (cluster.commit !== 'all') return `Commit rule majority: ${quorumOf(cluster)} of ${voters.length} must agree`;
+  if (cluster.commit !== 'all') return `Commit rule majority: ${cluster.quorum} of ${voters.length} must agree`;
   const leftOut = voters.filter(({ isLeftOut }) => isLeftOut).map(({ name, id }) => name || id);
   const text = 'Commit rule all: every voter must agree';
   return leftOut.length === 0 ? text : `${text}, except ${leftOut.join(', ')}`;

@@ -19,5 +19,5 @@ export function peakOfRefusedHttps(samples: readonly Sample[]): number | undefin
 function recentPeak(samples: readonly Sample[], rate: 'droppedByKernel' | 'httpsRefused'): number {
   const now = samples.at(-1)?.at ?? 0;
   const recent = samples.filter(({ at }) => now - at < RECENT_MS);
-  return Math.max(...recent.map((sample) => sample[rate] ?? 0));
+  return Math.max(...recent.map((sample) => sample[rate]));
 }

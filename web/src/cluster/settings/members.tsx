@@ -21,7 +21,7 @@ export function MembersCard({ settings, mayWrite }: { settings: Settings; mayWri
   const [steppingDown, setSteppingDown] = useState(false);
   const [removing, setRemoving] = useState<Member>();
   // The live command always fits the current members.
-  const { members, master: masterId, joinCommand = settings.joinCommand } = clusterSignal.value!;
+  const { members, master: masterId, joinCommand } = clusterSignal.value!;
   const master = members.find(({ id }) => id === masterId);
 
   const columns: TableColumn<Member>[] = [

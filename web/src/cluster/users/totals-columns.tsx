@@ -6,7 +6,7 @@ import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration } from '../../formatting/durations.ts';
 import { formatCount } from '../../formatting/numbers.ts';
 
-export type Amounts = Omit<Totals, 'user' | 'sha1'>;
+export type Amounts = Omit<Totals, 'user' | 'sha1' | 'uploadFactor' | 'downloadFactor'>;
 
 /** Credited upload for each credited byte of download. */
 export function formatRatio({ creditedUpload, creditedDownload }: Amounts): string {
@@ -22,15 +22,7 @@ export function ContentLink({ sha1 }: { sha1: string }) {
 }
 
 /** Shows credited bytes, the reported ones if factors have changed them, and implausible ones if there are any. */
-function Bytes({
-  credited,
-  reported,
-  implausible = 0,
-}: {
-  credited: number;
-  reported: number;
-  implausible: number | undefined;
-}) {
+function Bytes({ credited, reported, implausible }: { credited: number; reported: number; implausible: number }) {
   return (
     <>
       {formatBytes(credited)}

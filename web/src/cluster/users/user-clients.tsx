@@ -1,6 +1,6 @@
 import type { Client, Clients } from '../../../../src/api/private-schemas.ts';
 import { knownLeft } from '../../../../src/bittorrent/known-left.ts';
-import { ApiFailure, getJson } from '../../api/api-client.ts';
+import { getJson } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
 import { isAged, useResource } from '../../api/use-resource.ts';
 import { Card } from '../../components/card.tsx';
@@ -64,11 +64,9 @@ function ClientTable({ id }: { id: string }) {
   const path = `/api/v1/users/${id}/clients?limit=${PAGE_SIZE}&stale=true${after === undefined ? '' : `&after=${after}`}`;
   const { data, error, busy } = useResource(path, (signal) => getJson<Clients>(path, signal), commitIndex, isAged);
   if (error !== undefined) {
-    // Release 0.3.0 lacks the route.
-    const isOld = error instanceof ApiFailure && (error.status === 404 || error.code === 'OLD_MEMBERS');
     return (
       <EmptyState icon="peers" title="The clients cannot be listed">
-        {isOld ? 'Upgrade all instances of the cluster to release 0.4.0 or later.' : error.message}
+        {error.message}
       </EmptyState>
     );
   }

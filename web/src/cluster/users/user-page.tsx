@@ -102,7 +102,7 @@ export function UserPage({ id }: { id: string }) {
   );
 }
 
-function Implausible({ user: { id, implausibleUpload = 0, implausibleDownload = 0 } }: { user: User }) {
+function Implausible({ user: { id, implausibleUpload, implausibleDownload } }: { user: User }) {
   if (implausibleUpload + implausibleDownload === 0) return null;
   return (
     <Banner tone="warning" title="A client has reported more than any link could carry">
@@ -149,6 +149,6 @@ function Rules({ user, onChanged }: { user: User; onChanged: () => void }) {
   );
 }
 
-function formatLimit(limit: number | null = null): string {
+function formatLimit(limit: number | null): string {
   return limit === null ? 'the limit of the site' : String(limit || 'any number');
 }

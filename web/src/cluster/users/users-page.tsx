@@ -51,7 +51,7 @@ export function UsersPage() {
 
 function SiteTiles({ site }: { site: Site }) {
   const { users, uploadFactor, downloadFactor, peersPerContent, maxDownloads, clientPrefixes } = site;
-  const denied = site.deniedClientPrefixes?.length;
+  const denied = site.deniedClientPrefixes.length;
   return (
     <StatTiles label="Rules of the site">
       <StatTile label="Users" value={formatCount(users)} />

@@ -1,5 +1,6 @@
 import { formatInfoHash } from '../../../../bittorrent/info-hash.ts';
 import { formatIp } from '../../../../net/address.ts';
+import { OP_EXPIRE } from '../../../base/log/old-operations.ts';
 import {
   BATCH_HEADER_BYTES,
   batchTime,
@@ -11,7 +12,6 @@ import {
   OP_ANNOUNCE,
   OP_CONTENT,
   OP_DOWNLOADS,
-  OP_EXPIRE,
   OP_FORGET,
   OP_SECRET,
   OP_SHARED,

@@ -10,7 +10,7 @@ import {
   OP_ANNOUNCE,
   OP_TOUCH,
 } from '../../../base/log/operations.ts';
-import { standInForSharingDates } from '../sharing-dates.ts';
+import { writeExpire } from '../../../testing/write-old-operations.ts';
 import { loadTables } from '../table-loader.ts';
 import type { IndexedBatch } from '../visit-operations.ts';
 
@@ -72,7 +72,7 @@ const onPeers: fc.WeightedArbitrary<Write>[] = [
     arbitrary: fc.tuple(hash, address, fc.integer({ min: 0, max: 40 })).map(
       ([h, a, cutoff]): Write =>
         (w) =>
-          w.expire(flagsOf(a), h, 0, a, 0, cutoff),
+          writeExpire(w, h, a, cutoff),
     ),
   },
 ];
@@ -172,7 +172,6 @@ export function announces(index: number, count: number, hashes = 1, firstPeer = 
 /** Everything that is in the tables, comparable. */
 export function dump(path: string) {
   const db = new DatabaseSync(path, { readOnly: true });
-  standInForSharingDates(db);
   const all = (sql: string) => {
     const statement = db.prepare(sql);
     statement.setReadBigInts(true);

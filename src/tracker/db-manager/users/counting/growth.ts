@@ -1,5 +1,5 @@
-// The part of the rule that reports of all feature levels share. A cluster that still has a member of release 0.3.0 must get the
-// same totals as that member, so a change here must not affect reports of level 3.
+// The part of the rule that reports of all feature levels share. Every replica must get the same totals from a stored log,
+// so a change here must not affect reports of level 3.
 
 import { EVENT_COMPLETED, EVENT_STOPPED } from '../../../../bittorrent/bep15.ts';
 import type { Report } from '../../../base/log/reports.ts';

@@ -1,4 +1,4 @@
-// How release 0.3.0 turns counters into credit. Its members apply the same log, so these results must never change.
+// How reports of feature level 3 earn credit. Some replicas may have applied them long ago, so these results must never change.
 
 import { EVENT_STARTED } from '../../../../bittorrent/bep15.ts';
 import type { Report } from '../../../base/log/reports.ts';

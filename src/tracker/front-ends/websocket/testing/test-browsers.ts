@@ -1,7 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ClusterStatus } from '../../../../cluster/replicated-log.ts';
 import { newCounters } from '../../../base/counters.ts';
-import { NEWEST_LEVEL } from '../../../base/feature-levels.ts';
 import { parseClientMessage } from '../client-messages.ts';
 import { type Browser, Switchboard } from '../switchboard.ts';
 import { Allowance } from '../websocket-limits.ts';
@@ -82,14 +81,13 @@ export class TestSwitchboards {
   }
 
   /** Tells all instances the state of the members, and delivers their messages. */
-  async follow({ dead = -1, old = -1 } = {}): Promise<void> {
+  async follow({ dead = -1 } = {}): Promise<void> {
     const members = this.boards.map((_, at) => ({
       id: String(at),
       alive: at !== dead,
-      supportedLevel: at === old ? 2 : NEWEST_LEVEL,
     }));
     for (const [at, board] of this.boards.entries()) {
-      if (at !== dead && at !== old) board.follow({ self: String(at), members } as unknown as ClusterStatus);
+      if (at !== dead) board.follow({ self: String(at), members } as unknown as ClusterStatus);
     }
     await this.deliver();
   }

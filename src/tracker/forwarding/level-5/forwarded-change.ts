@@ -1,6 +1,7 @@
-// A slave does not know the release of the master that will get its request. A master of release 0.8.0 logs a content's factors as they
+// A slave does not know the feature level of the master that will get its request. A master of level 5 logs a content's factors as they
 // arrive, and no instance could read an entry without them. It also records a removal only if that has a reason.
 
+import { changedFactors } from '../../answering/users/changed-records.ts';
 import { textOfHex } from '../../base/log/reports.ts';
 import {
   type ContentChange,
@@ -10,14 +11,13 @@ import {
   type PrivateChange,
 } from '../../base/user-records.ts';
 import type { SiteContents } from '../../state/users/site-contents.ts';
-import { changedFactors } from './changed-records.ts';
 
 /** Returns true if `forAnyMaster` reads the state, which must then be current. */
 export function omitsFactors({ contents = [] }: PrivateChange): boolean {
   return contents.some((content) => omittedFactors(content).length > 0);
 }
 
-/** Returns the same change in a form that has the same effect on a master of release 0.8.0. */
+/** Returns the same change in a form that has the same effect on a master of level 5. */
 export function forAnyMaster(state: SiteContents, change: PrivateChange): PrivateChange {
   const removed = new Set(change.removeContents);
   const factors = new Map<string, Factors>();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { Renewals } from './earlier-run.ts';
 import { leaseSeconds } from './lease.ts';
+import { Renewals } from './lease-readings.ts';
 
 /** Pauses between readings, and the times that each request needs to reach etcd and to return. */
 const delays = (longestMs: number) =>

@@ -1,21 +1,21 @@
-import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
-import { CodedError, codeOf } from '../../runtime/coded-error.ts';
-import { inSlices } from '../../runtime/steps.ts';
-import { modeAfterImport } from '../answering/admission/admission-changes.ts';
-import { differenceOf } from '../answering/admission/list-difference.ts';
-import { levelProblem } from '../answering/users/required-level.ts';
-import type { ImportPlan, ImportResult } from '../base/admission.ts';
-import { LEVELS } from '../base/feature-levels.ts';
+import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { ReplicatedLog } from '../../../cluster/replicated-log.ts';
+import { CodedError, codeOf } from '../../../runtime/coded-error.ts';
+import { inSlices } from '../../../runtime/steps.ts';
+import { modeAfterImport } from '../../answering/admission/admission-changes.ts';
+import { differenceOf } from '../../answering/admission/list-difference.ts';
+import type { ImportPlan, ImportResult } from '../../base/admission.ts';
+import { LEVELS } from '../../base/feature-levels.ts';
+import { levelProblem } from '../../base/level-problem.ts';
 import {
   type AdminRequest,
   bodyOf,
   type Outcome,
   type Problem,
   STATUS_DONE,
-} from '../base/messages/forward-messages.ts';
-import { hashAt, type PackedHashes } from '../base/packed-hashes.ts';
-import type { TrackerState } from '../state/tracker-state.ts';
+} from '../../base/messages/forward-messages.ts';
+import { hashAt, type PackedHashes } from '../../base/packed-hashes.ts';
+import type { TrackerState } from '../../state/tracker-state.ts';
 
 /** This many info hashes fit into one request to the master, and so into one log entry. */
 const MAX_CHANGED = 5_000;
@@ -47,7 +47,7 @@ export async function importDuringUpgrade(
   const { added, removed } = await inSlices(differenceOf(listed, plan, hashes));
   const mode = modeAfterImport(plan, hashes, state.admission.modeName);
   const isLarge = added.length + removed.length > MAX_CHANGED;
-  // A master of the previous release ignores the deny-list in this mode.
+  // A master of level 5 ignores the deny-list in this mode.
   const hasNoEffect = list === 'deny' && plan.action !== 'remove' && mode === 'allow';
   if (isLarge || hasNoEffect) {
     const problem =

@@ -30,7 +30,10 @@ for (const fixture of FIXTURES.filter((each) => NAMES.includes(nameOf(each)))) {
     await using old = await start('1', { program });
     await using other = await start('2', { program });
     await using learner = await start('new');
-    await waitFor('the learner to serve', async () => (await new TrackerApi(learner).request('GET', '/healthz')).status === 200);
+    await waitFor(
+      'the learner to serve',
+      async () => (await new TrackerApi(learner).request('GET', '/healthz')).status === 200,
+    );
     await change(fixture, learner, 1);
     await assertSame(fixture, [old, other, learner], fixture.level);
 

@@ -110,13 +110,17 @@ async function make(fixture: Fixture): Promise<void> {
   pack(fixture, out, [work, ROOT, `${homedir()}/`, JSON.stringify(hostname())]);
 }
 
+/** The replies of old releases do not fit today's schemas. */
 async function clusterOf(instance: SwarmkeeperInstance) {
   return JSON.parse(await textOf(instance, 'cluster'));
 }
 
 async function expectedOf(instance: SwarmkeeperInstance, fixture: Fixture): Promise<Expected> {
-  const { members, self } = await new TrackerApi(instance).settled();
-  const { stateHash } = members.find(({ id }) => id === self)!;
+  const stateHash = await waitFor('the state hash of the last entry', async () => {
+    const { members, self, commitIndex } = await clusterOf(instance);
+    const own = members.find(({ id }: { id: string }) => id === self);
+    return own.appliedIndex === commitIndex && own.stateHash;
+  });
   const view = await readView(instance, fixture);
   if (fixture.kind === 'public') return { view, stateHash };
   return { view, stateHash, cursor: JSON.parse(await textOf(instance, 'totals')).cursor };

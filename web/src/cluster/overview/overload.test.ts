@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import type { Sample } from '../../../../src/api/event-schemas.ts';
 import { peakOfKernelDrops, peakOfRefusedHttps } from './overload.ts';
 
-const sample = (seconds: number, droppedByKernel = 0) => ({ at: seconds * 1_000, droppedByKernel, httpsRefused: 0 }) as Sample;
+const sample = (seconds: number, droppedByKernel = 0) =>
+  ({ at: seconds * 1_000, droppedByKernel, httpsRefused: 0 }) as Sample;
 
 test('warns for a minute after the kernel has dropped requests', () => {
   assert.equal(peakOfKernelDrops([sample(1, 900), sample(2, 40), sample(60, 0)]), 900);

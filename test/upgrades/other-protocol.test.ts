@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { tileLook } from '../../web/src/peer/room/tile-words.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
 import { releaseOf } from './releases.ts';
@@ -76,6 +77,9 @@ describe('offers', { concurrency: true }, () => {
       if (from === 'new') assert.equal(code, 1);
       const reason = from === 'old' ? REFUSED : TOO_OLD;
       await waitFor('the reason', async () => reason.test(JSON.stringify(await peers.list(from))));
+      const { url } = await running.new.printed('it listens', ({ event }) => event === 'listening');
+      const { machines } = await (await fetch(`${url}api/v1/room`)).json();
+      assert.match(tileLook(machines[0], undefined).label, /Needs an upgrade/);
       await stop(running.old);
       peers.upgrade();
       await start('old');

@@ -177,7 +177,7 @@ const MESSAGES = {
    * read.
    */
   foreignOffer: { infoHash, run, port, from: field.text('f'), to: field.list(field.text('t')) },
-  /** The reply to it, which its sender reads as a report. */
+  /** The reply to it, which its sender reads as a report. Unlike `report`, its fields can never change. */
   refusal: {
     infoHash,
     run,

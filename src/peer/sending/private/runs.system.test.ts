@@ -132,7 +132,15 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
   sender.onReport = ({ name }) => name === 'guest';
   const token = new Uint8Array(8);
   const about = { infoHash: content.infoHash, run: token, machine: token, challenge: token, calledAs: 'all' };
-  const report = { kind: 'report', ...about, instance: token, port: 1, alsoCalled: [], bytesDone: 0, bytesPerSecond: 0 };
+  const report = {
+    kind: 'report',
+    ...about,
+    instance: token,
+    port: 1,
+    alsoCalled: [],
+    bytesDone: 0,
+    bytesPerSecond: 0,
+  };
   const visit = async (verdict?: boolean, name = 'guest', state = 'downloading') => {
     const link = await guests.peer.manager.pskTls.connect(
       { host: HOST, port: pupil.peer.port },

@@ -41,7 +41,9 @@ export function SendBackButton({ content }: { content: PeerContentView }) {
 /** Without `replyTo`, there is only the name that the sender claims. As a target, it could mean a label or all machines. */
 async function findSender(name: string): Promise<Destination> {
   const { machines } = await getJson<NearbyMachinesView>('/api/v1/machines');
-  const [sender, other] = machines.filter((machine) => machine.name === name && machine.accepts);
+  const [sender, other] = machines.filter(
+    (machine) => machine.name === name && (machine.accepts || machine.needsUpgrade),
+  );
   if (!sender) throw new Error(`${name} cannot receive files now. Its peer must be running.`);
   if (other) throw new Error(`Several machines are called ${name}. Choose the right one on Home.`);
   return { to: sender.host, name, about: `Private: only peers at ${sender.host} can accept it.` };

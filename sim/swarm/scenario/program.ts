@@ -13,8 +13,8 @@ const CLOSE_LIMIT_MS = 60_000;
 /** After `close`, a uTP connection may still repeat its last packet. */
 const LINGER_MS = 12_000;
 
-/** A line of a peer's list. Only older releases give it no ID. */
-export type Row = ContentStatus & { readonly id: string };
+/** A line of a peer's list. */
+export type Row = ContentStatus;
 
 type State =
   | { readonly name: 'down' }
@@ -60,7 +60,7 @@ export class Program {
 
   /** Empty unless it runs. */
   get contents(): Row[] {
-    return this.peek((peer) => peer.contents as Row[]) ?? [];
+    return this.peek((peer) => peer.contents) ?? [];
   }
 
   /** Describes the timers, sockets and files that it has now. */

@@ -35,10 +35,10 @@ test('takes another cluster only after a while, and one of another name only if 
   for (const [choice, strangerAfterMs] of choices) {
     const own = new OwnCluster({ group, ...choice }, clock);
     assert.equal(own.use(answerOf(OURS)), undefined);
-    const olderRelease = { ...OURS, id: undefined };
+    const withoutId = { ...OURS, id: undefined };
     const elsewhere = { ...STRANGER, group: '239.1.1.2:1' };
     assert.deepEqual(
-      [OURS, olderRelease, NAMESAKE, STRANGER, {}, elsewhere].map((identity) => takenAfter(own, identity)),
+      [OURS, withoutId, NAMESAKE, STRANGER, {}, elsewhere].map((identity) => takenAfter(own, identity)),
       [0, 0, NAMESAKE_AFTER_MS, strangerAfterMs, strangerAfterMs, NEVER],
       JSON.stringify(choice),
     );

@@ -82,7 +82,7 @@ export async function programOf(release: Release): Promise<string> {
 }
 
 /** Returns a `node_modules` with the libraries and the Node of a release. The first call needs the package registry. */
-export function librariesOf({ libraries: commit }: Release): Promise<string> {
+function librariesOf({ libraries: commit }: Release): Promise<string> {
   if (!installed.has(commit)) installed.set(commit, installLibraries(commit));
   return installed.get(commit)!;
 }

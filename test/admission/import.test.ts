@@ -148,6 +148,6 @@ test(`beside ${LAST_RELEASE.version}, a change either takes effect or is refused
   });
   await waitFor('the followed list', async () => (await new TrackerApi(follower).admissionSummary()).mode === 'allow');
   assert.equal(await sizeAt(follower), sha1s.length);
-  assert.match((await admission(follower, 'block', sha1s[9])).stderr, /upgrade every member/);
+  assert.match((await admission(follower, 'block', sha1s[9])).stderr, /upgrade every instance/);
   assert.deepEqual((await new TrackerApi(old).admission('deny')).sha1s, sha1s.slice(0, 3));
 });

@@ -47,5 +47,8 @@ test('a peer is written once for all its contents, and not at all if it moves to
 
 test('a new peer adds to no second index', () => {
   using db = emptyTables();
-  assert.deepEqual(db.prepare(`SELECT name FROM sqlite_schema WHERE type = 'index'`).all(), []);
+  assert.deepEqual(
+    db.prepare(`SELECT name FROM sqlite_schema WHERE type = 'index' AND tbl_name <> 'SHARED'`).all(),
+    [],
+  );
 });

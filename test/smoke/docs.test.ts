@@ -17,6 +17,8 @@ const MAY_NAME_OLD_RELEASES = new Set([
   'docs/CONTRIBUTING.md',
 ]);
 const CODE_BLOCK = /^ *```(\w*)\n(.*?)^ *```/gms;
+/** Only the changelog may name these. */
+const REMOVED_OPTIONS = new Set(['--mirror']);
 /** Options of other programs that the manual names without their command. */
 const FOREIGN_OPTIONS = new Set([
   '--allow-scripts',
@@ -116,6 +118,7 @@ test('every option in the manual exists, for the command that it is shown with',
   const check = (page: string, code: string, isKnown: (option: string) => boolean) => {
     for (const option of matches(code, /(?<![\w-])--[a-z][\w-]*/g)) {
       checked++;
+      if (page === 'CHANGELOG.md' && REMOVED_OPTIONS.has(option)) continue;
       if (!isKnown(option)) wrong.push(`${page}: ${option} in "${code}"`);
     }
   };

@@ -40,6 +40,8 @@ export function openProgram(dist: string, opened?: Opened): (chunk: string) => L
   const distUrl = pathToFileURL(join(dist, '/')).href;
   const requireLibrary = createRequire(path);
   const fd = opened?.fd ?? (isSea() ? undefined : fs.openSync(path, 'r'));
+  // V8 counts each result as new memory, so a call for each chunk would cause many garbage collections.
+  const asset = fd === undefined ? Buffer.from(getRawAsset('program.js') as ArrayBuffer) : undefined;
   const head = read(0, MAX_TABLE_BYTES);
   const tableLine = head.subarray(0, head.indexOf('\n') + 1);
   const tableCrc = opened?.tableCrc ?? crc32(tableLine);
@@ -107,9 +109,9 @@ export function openProgram(dist: string, opened?: Opened): (chunk: string) => L
   }
 
   function read(start: number, bytes: number): Buffer {
-    if (fd === undefined) return Buffer.from(getRawAsset('program.js') as ArrayBuffer).subarray(start, start + bytes);
+    if (asset) return asset.subarray(start, start + bytes);
     const buffer = Buffer.allocUnsafe(bytes);
-    return buffer.subarray(0, fs.readSync(fd, buffer, 0, bytes, start));
+    return buffer.subarray(0, fs.readSync(fd!, buffer, 0, bytes, start));
   }
 
   /** Package managers replace a file, which leaves an open one as it is. But `cp` writes into it. */

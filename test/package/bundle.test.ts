@@ -73,6 +73,14 @@ test('a running program whose file was overwritten asks for a restart', async ()
   assert.match(stdout, /program\.js was overwritten or is damaged\. Restart/);
 });
 
+test('the executable asks for its asset once, however many chunks it loads', async () => {
+  const program = `let calls = 0;
+    const getRawAsset = () => (calls++, fs.readFileSync('dist/program.js'));
+    Object.assign(require('node:sea'), { isSea: () => true, getRawAsset });
+    require('swarmkeeper').openPeer({ key: 'x' }).catch(() => console.log(String(calls)));`;
+  assert.equal((await node('--eval', program)).stdout, '1\n');
+});
+
 test('the version loads a small part of the code, and compiles it again only if the cache is damaged', async () => {
   await using cache = await temporaryFolder();
   const options = { cwd: copy.path, env: { ...env, NODE_COMPILE_CACHE: cache.path } };

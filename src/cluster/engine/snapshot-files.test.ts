@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { smallDisk, temporaryFolder } from '../../runtime/testing/storage-faults.ts';
@@ -39,9 +39,12 @@ describe('SnapshotFiles', () => {
     const { index, path } = to.installed(7);
     assert.equal(index, 7);
     assert.deepEqual(readFileSync(path), content);
+    writeFileSync(`${path}-journal`, 'of an interrupted migration');
     assert.partialDeepStrictEqual(new SnapshotFiles(folder, 7).restored, { index, path });
+    assert.ok(existsSync(`${path}-journal`));
     assert.equal(new SnapshotFiles(folder, 8).restored, undefined);
     assert.throws(() => readFileSync(path), { code: 'ENOENT' });
+    assert.ok(!existsSync(`${path}-journal`));
   });
 
   it('refuses a file that changed on the way, and accepts a second transfer', async () => {

@@ -43,7 +43,8 @@ export class SnapshotFiles {
     // The data folder may also serve other purposes and contain unrelated files in a folder of this name.
     const ours = names.filter((name) => OUR_NAMES.test(name));
     if (ours.length === names.length) makePrivate(this.#folder);
-    for (const name of ours) if (name !== keep) rmSync(join(this.#folder, name));
+    // SQLite needs the journal to undo an interrupted migration of the kept file, and would apply any other to a later file of that name.
+    for (const name of ours) if (name !== keep && name !== `${keep}-journal`) rmSync(join(this.#folder, name));
     const path = join(this.#folder, keep);
     if (!existsSync(path)) return;
     makePrivate(path);
@@ -141,4 +142,4 @@ export class SnapshotFiles {
 export const SNAPSHOT_FOLDER = 'snapshots';
 /** The tracker's own copy for a backup, in the same folder, so that the next start removes it after a crash. */
 export const BACKUP_COPY = 'backup';
-const OUR_NAMES = /^(?:(?:making|backup)(?:-journal)?|made-\d+|incoming|received-\d+(?:\.part)?)$/;
+const OUR_NAMES = /^(?:(?:making|backup)(?:-journal)?|made-\d+|incoming|received-\d+(?:\.part|-journal)?)$/;

@@ -14,6 +14,8 @@ export interface LevelGuardOptions {
   readonly membership: () => Membership | undefined;
   /** Returns the other instances whose keepalives arrive. */
   readonly living: () => Peer[];
+  /** False for a cluster that `--member` rules out. Its instances must not keep this one from joining another. */
+  readonly mayJoin: (cluster: ClusterId) => boolean;
   readonly logger: Logger;
   /** Stops this instance. */
   readonly fail: (error: LogFailedError) => void;
@@ -40,12 +42,12 @@ export class LevelGuard {
 
   /** Returns a living member that keeps its cluster below the least level. Once the cluster has that level, the member is the one to leave. */
   findOldMember(): Peer | undefined {
-    const { levels, leastLevel, living, now } = this.#options;
+    const { levels, leastLevel, living, mayJoin, now } = this.#options;
     const membership = this.#options.membership();
     if (membership !== undefined && membership.level >= leastLevel) return undefined;
     return living()
       .filter(({ cluster }) => cluster !== null && levels.namedFor(cluster) < leastLevel)
-      .filter(({ incarnation }) => membership === undefined || isMember(membership, incarnation.member))
+      .filter(({ cluster, incarnation }) => (membership ? isMember(membership, incarnation.member) : mayJoin(cluster!)))
       .find((peer) => (levels.of(peer, now()) ?? leastLevel) < leastLevel);
   }
 

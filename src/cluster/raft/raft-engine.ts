@@ -114,6 +114,7 @@ export class RaftEngine implements LogEngine {
       leastLevel: options.leastLevel,
       membership: () => this.#core?.membership.membership,
       living: () => this.#status.living(),
+      mayJoin: (cluster) => transport.mayJoin?.(cluster) ?? true,
       logger: options.logger,
       fail: (error) => this.#fail(error),
       now,

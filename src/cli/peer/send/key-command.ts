@@ -28,7 +28,11 @@ export function keyCommand() {
     .action(async (file, { forget, json, ...which }, command) => {
       if (forget && file !== undefined) command.error('error: --forget takes no file; give only one of them');
       const data = await dataOfPeer(which);
-      const peer = await describeRunningPeer(data);
+      const running = describeRunningPeer(data);
+      // A peer that hangs must not keep the user from forgetting a key that has leaked.
+      await running.catch((error: { code?: string }) => {
+        if (error.code === 'OTHER_RELEASE') throw error;
+      });
       if (forget) saveKey(data, null);
       else if (file !== undefined) saveKey(data, readMemberKey(file, {})!);
       const saved = savedKey(data);
@@ -40,6 +44,7 @@ export function keyCommand() {
         printLine(`It is saved in ${savedKeyFile(data)}`);
       }
       if (process.env[KEY_VARIABLE]) printError(`But ${KEY_VARIABLE} is set here, and takes precedence.`);
+      const peer = await running;
       if (peer === undefined || peer.key === key) return;
       printError(`Your running peer still has ${peer.key === null ? 'no key' : `the key ${peer.key}`}.`);
       printError(`To change that, end it with \`${stopCall(data)}\`, and start it again.`);

@@ -32,9 +32,10 @@ interface StoredRecord extends StoredOrder, Omit<DeliveryRecord, keyof StoredOrd
 export async function fromFormat1(stored: StoredRecord, peer: SendingPeer): Promise<DeliveryRecord> {
   const entry = peer.paths.entries.withSha1(stored.id);
   await noteHandOut(stored, entry, peer.keys);
+  const own = peer.contents.get(stored.id)?.version;
   const earlier: DeliveryOrder[] = [];
-  for (const order of stored.earlier?.toReversed() ?? []) earlier.unshift(await orderOf(order, entry, peer.keys));
-  const { mode, entryId, signed } = await orderOf(stored, entry, peer.keys);
+  for (const order of stored.earlier?.toReversed() ?? []) earlier.unshift(await orderOf(order, entry, own, peer.keys));
+  const { mode, entryId, signed } = await orderOf(stored, entry, own, peer.keys);
   return { ...stored, format: 2, mode, entryId, signed, pins: pinsOf(stored), earlier };
 }
 
@@ -42,6 +43,7 @@ export async function fromFormat1(stored: StoredRecord, peer: SendingPeer): Prom
 async function orderOf(
   order: StoredOrder,
   entry: Entry | undefined,
+  own: DeliveredVersion['version'] | undefined,
   keys: PathKeys | undefined,
 ): Promise<DeliveryOrder> {
   const { to, entryId = entry?.id } = order;
@@ -54,12 +56,18 @@ async function orderOf(
   // The numbers of 0.6.0 are in order, and below any clock's.
   const numbered = { ...signed, sequence: signed.version.number };
   if (!keys || entry?.path === undefined) return { to, mode, entryId, signed: numbered };
-  return { to, mode, entryId, signed: await withOwnKey(numbered, { to, mode }, entry.path, keys) };
+  return {
+    to,
+    mode,
+    entryId,
+    signed: await withOwnKey(numbered, own ?? signed.version, { to, mode }, entry.path, keys),
+  };
 }
 
 /** Release 0.6.0 signed an update with the key of another folder, and did not note the path that it came from. */
 async function withOwnKey(
   former: DeliveredVersion,
+  own: DeliveredVersion['version'],
   { to, mode }: DeliveryOrder,
   path: string,
   keys: PathKeys,
@@ -68,7 +76,7 @@ async function withOwnKey(
   const key = keys.publicKeyOf(path, name.audience);
   await keys.deliveredPaths.note(name, { key, sha1: former.version.sha1, path, to });
   const signer = keys.keyOf(path, name.audience);
-  const version = former.origin === path ? former.version : await keys.versionToDeliver(signer, former.version);
+  const version = former.origin === path ? former.version : await keys.versionToDeliver(signer, own);
   const lineages = continuedBy(await keys.lineages.of(name), path, isExact(mode));
   return { origin: path, version, sequence: former.sequence, hasLineage: lineages.length > 0 || undefined };
 }

@@ -24,8 +24,11 @@ import { DOWNLOAD_COUNTS, publicStory } from './public-story.ts';
 import type { Story } from './story.ts';
 import { readView, textOf } from './view.ts';
 
-/** Silent peers expire after two intervals. The last steps, which renew no peer, must take less. */
-const INTERVAL_SECONDS = 4;
+/**
+ * Silent peers expire after two intervals. The last steps, which renew no peer, must take less. A private tracker stores when each
+ * client expires, so the test that opens the fixture must take less too.
+ */
+const INTERVAL_SECONDS = { public: 4, private: 22 };
 /** The folders may remember these ports. No test listens on them. */
 const FIRST_MEMBER_PORT = 6_941;
 const MIB = 2 ** 20;
@@ -49,7 +52,7 @@ async function make(fixture: Fixture): Promise<void> {
   writeFileSync(join(work, 'counts'), DOWNLOAD_COUNTS);
   const start = async (at: number) => {
     const args = ['--name', `instance-${at}`, '--member-port', String(FIRST_MEMBER_PORT + at)];
-    args.push('--interval', String(INTERVAL_SECONDS));
+    args.push('--interval', String(INTERVAL_SECONDS[kind]));
     args.push(...(etcd ? ['--engine', 'etcd', '--etcd', etcd.urls[0]] : ['--expect', String(count)]));
     if (etcd || at > 0) args.push('--keep-log', '1');
     if (level >= 3) args.push('--election-timeout', '2000');

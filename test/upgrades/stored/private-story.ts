@@ -93,7 +93,7 @@ export function privateStory(instance: Instance, level: number): Story {
       staying.delete(6);
       await waitFor('the clients of Cid and Dan to expire', async () => {
         // Each announce is a log entry, and makes the fixture larger.
-        await pause(1_000);
+        await pause(3_000);
         await renew();
         return (await peersOf(instance, FILM)).length === 4 && (await peersOf(instance, FREE)).length === 1;
       });

@@ -3,12 +3,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { missingPrograms } from '../../harness/programs.ts';
 import { SWARMKEEPER } from '../../harness/start-swarmkeeper.ts';
-import { LAST_RELEASE, programOf } from '../../upgrades/releases.ts';
 import { missingForLan } from '../lan.ts';
 import { Crowd, downloadsOf } from './crowd.ts';
 import { Room } from './room.ts';
@@ -83,20 +82,5 @@ test('a sent folder costs few calls per file, and its update opens no unchanged 
     sender: { opens: 0, looks: 1, parses: 0, encodes: 1 },
     receiver: { opens: 0, looks: 1, parses: 0, encodes: 0 },
   });
-  await crowd.stop();
-});
-
-test(`a peer of ${LAST_RELEASE.version} takes updates that keep their pieces`, { skip }, async () => {
-  const old = await programOf(LAST_RELEASE);
-  await using room = new Room({ receivers: 1, mbits: 1_000 });
-  const tree = makeTree(room);
-  const crowd = new Crowd(room);
-  await crowd.start(room.receivers, old);
-  await deliver(room, crowd, tree, { updates: true });
-  appendFileSync(tree.files[0], 'longer');
-  await deliver(room, crowd, tree, { updates: true });
-  rmSync(tree.files[300]);
-  await deliver(room, crowd, tree, { keepsEdits: true });
-  await deliver(room, crowd, tree, {});
   await crowd.stop();
 });

@@ -65,7 +65,9 @@ async function assertSame({ kind }: Fixture, instances: readonly SwarmkeeperInst
   const living = await waitFor(`the same entry at level ${level}`, async () => {
     const { members, commitIndex, featureLevel } = await new TrackerApi(instances[0]).cluster();
     const alive = members.filter(({ alive }) => alive);
-    return featureLevel === level && alive.every(({ appliedIndex }) => appliedIndex === commitIndex) && alive;
+    // The hash of an entry is empty until it has been computed.
+    const isCurrent = ({ appliedIndex, stateHash }) => appliedIndex === commitIndex && stateHash !== '';
+    return featureLevel === level && alive.every(isCurrent) && alive;
   });
   assert.deepEqual(
     living.map(({ stateHash }) => stateHash),

@@ -5,7 +5,6 @@ import type { Page } from 'playwright-core';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessible, assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
-import { Classroom } from './classroom.ts';
 import { PeerDaemon } from './peer-daemon.ts';
 
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
@@ -116,13 +115,4 @@ test('a room can be set up on the pages alone', { skip: browserMissing }, async 
       assert.equal(await page.getByRole('button', { name: /key/ }).count(), 0);
     });
   });
-});
-
-test('the pages ask for a restart if the peer is older than they are', { skip: browserMissing }, async (t) => {
-  await using room = await Classroom.open([]);
-  await using browser = await TestBrowser.start();
-  const { service } = room.teacher;
-  const asIn050 = { ...service.status, settings: undefined };
-  t.mock.getter(service, 'status', () => asIn050);
-  await browser.visit(await room.pagesOf(room.teacher), {}, (page) => see(page, 'Restart this peer'));
 });

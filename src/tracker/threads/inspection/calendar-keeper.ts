@@ -20,6 +20,8 @@ const CALENDAR_FILE = 'calendar.json';
 
 /** A slave repeats its question this often. A master of feature level 5 never answers. */
 const ASK_EVERY_MS = 500;
+/** Corrections are stored at most this often, so that a wall clock that keeps drifting does not wear the disk. */
+const STORE_CORRECTIONS_EVERY_MS = 60_000;
 /** The kind, and two times. */
 const HEAD_BYTES = 17;
 
@@ -42,6 +44,8 @@ export class CalendarKeeper {
   readonly #parts: CalendarParts;
   readonly #path: string;
   #calendar: Calendar;
+  #stored: Calendar;
+  #correctionStoredAt = Number.NEGATIVE_INFINITY;
   #askedAt = Number.NEGATIVE_INFINITY;
   /** Unix time minus monotonic time when the master last answered. It changes when the wall clock is set. */
   #wallOffsetMs: number | undefined;
@@ -51,6 +55,7 @@ export class CalendarKeeper {
     this.#parts = parts;
     this.#path = join(parts.folder, CALENDAR_FILE);
     this.#calendar = readCalendar(this.#path);
+    this.#stored = this.#calendar;
     parts.onChange(this.#calendar);
     parts.log.onMessage((from, message) => this.#receive(from, message));
   }
@@ -66,6 +71,7 @@ export class CalendarKeeper {
       const start = current ? this.#corrected(current) : this.#begin(Number(term));
       if (start !== current) this.#take({ clusterId, starts: withStart(starts, start) });
     } else if (master !== undefined && master !== self && (!current || this.#wasClockSet)) this.#ask(master);
+    this.#store();
   }
 
   /** Skips to the next whole second. The tables store whole seconds, and each must belong to one term. */
@@ -128,18 +134,32 @@ export class CalendarKeeper {
   #take(calendar: Calendar): void {
     this.#calendar = calendar;
     this.#parts.onChange(calendar);
+  }
+
+  #store(): void {
+    const calendar = this.#calendar;
+    if (calendar === this.#stored) return;
+    if (isSameTerm(calendar, this.#stored)) {
+      if (performance.now() - this.#correctionStoredAt < STORE_CORRECTIONS_EVERY_MS) return;
+      this.#correctionStoredAt = performance.now();
+    }
+    this.#stored = calendar;
     // This thread never waits for the disk.
     this.#writing = this.#writing.then(() => this.#write(calendar));
   }
 
   async #write(calendar: Calendar): Promise<void> {
-    if (calendar !== this.#calendar) return;
+    if (calendar !== this.#stored) return;
     try {
       await replaceFile(this.#path, JSON.stringify(calendar));
     } catch (error) {
       this.#parts.logger.info(`cannot store the dates of the terms in ${this.#path}: ${fileProblem(error as Error)}`);
     }
   }
+}
+
+function isSameTerm(a: Calendar, b: Calendar): boolean {
+  return a.clusterId === b.clusterId && a.starts.at(-1)?.term === b.starts.at(-1)?.term;
 }
 
 function wallOffsetMs(): number {

@@ -198,7 +198,7 @@ describe('DbManager', () => {
 
   it('rejects a pending flush when the thread ends', async (t) => {
     const { tables } = await start(t, temporaryFolder());
-    const flush = assert.rejects(tables.flush(1_000n), { code: 'DATABASE_CLOSED' });
+    const flush = assert.rejects(tables.flush(1_000n), { code: 'CLOSED' });
     await tables.close();
     await tables.close();
     await flush;

@@ -38,7 +38,7 @@ export class DbManager {
       name: 'tables',
       workerData: { path, log, progress: progress.buffer, logging, storing } satisfies DatabaseThreadOptions,
       transfer: [log],
-      toError: (error = new DatabaseError('DATABASE_CLOSED', 'the database is closed')) => error,
+      toError: (error = new DatabaseError('CLOSED', 'the database is closed')) => error,
     });
     await thread.call('opened');
     thread.tell('follow');

@@ -186,7 +186,7 @@ export class ServeClient {
 }
 
 function serveError(error: ThrownError | undefined): ServeError {
-  if (error === undefined) return new ServeError({ code: 'SERVE_ENDED', message: 'the serve thread ended' });
+  if (error === undefined) return new ServeError({ code: 'CLOSED', message: 'the serve thread ended' });
   return new ServeError({ code: error.code ?? 'FAILED', message: error.message }, { cause: error });
 }
 

@@ -33,7 +33,7 @@ const BINARY_NAME =
 const JSON_TYPE = /^application\/(?:[\w.-]+\+)?json\b/i;
 const JSON_NAME = /\.\w*json\w*$/i;
 /** A refusal has one of these types, or none. */
-const MESSAGE_TYPE = /^(?:text\/plain|[^;]*(?:json|xml)|$)/i;
+const MESSAGE_TYPE = /^(?:text\/plain|application\/octet-stream|[^;]*(?:json|xml)|$)/i;
 const BINARY = /[^\t-\r -~\x80-\xff]/;
 
 /**
@@ -68,11 +68,20 @@ export async function mayBeMessage(name: string, reply: Reply): Promise<boolean>
 }
 
 /**
- * Refuses a short text that would replace a longer file. Call this if `mayBeMessage` is true.
+ * Refuses an empty reply that would replace a file, and a short text that would replace a longer file.
  * @throws as `requireFile`
  */
-export async function requireNoLoss(address: WebAddress, reply: Reply, replacedBytes: number): Promise<void> {
-  if (replacedBytes < START_BYTES || !MESSAGE_TYPE.test(reply.headers['content-type'] ?? '')) return;
+export async function requireNoLoss(
+  address: WebAddress,
+  name: string,
+  reply: Reply,
+  replacedBytes: number,
+): Promise<void> {
+  if (replacedBytes === 0 || !(await mayBeMessage(name, reply))) return;
+  const isEmpty = (await reply.start()) === '';
+  const hasMessageType = MESSAGE_TYPE.test(reply.headers['content-type'] ?? '');
+  const isLoss = isEmpty || (hasMessageType && replacedBytes >= START_BYTES);
+  if (!isLoss) return;
   const message = await messageIn(address, reply);
   if (message === undefined) return;
   const advice = 'your file is kept. Check the URL and the credentials, or delete the file to save this reply';

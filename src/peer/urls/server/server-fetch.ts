@@ -206,8 +206,8 @@ export class ServerFetch {
       if (reply.range && reply.range.end !== version.size && !canResume(version)) {
         throw new WebError('NO_FILE', 'it sends only parts, and nothing shows that they fit together; give --sha256');
       }
+      await requireNoLoss(address, name, reply, replacedBytes);
       if (await mayBeMessage(name, reply)) {
-        await requireNoLoss(address, reply, replacedBytes);
         options.progress.note('the server sends a short text or JSON, so check that it is no error message');
       }
       if (reply.hasNoEnd && version.size === undefined) {

@@ -76,13 +76,31 @@ test('a short text that may be a message does not replace a longer file', async 
   };
   const rows = 'a,b\n'.repeat(200);
   writeFileSync(path, rows);
-  for (const headers of [{}, { 'content-type': 'text/plain' }, TAGGED_JSON]) {
+  for (const headers of [
+    {},
+    { 'content-type': 'text/plain' },
+    { 'content-type': 'application/octet-stream' },
+    TAGGED_JSON,
+  ]) {
     await assert.rejects(replaceBy('Invalid passkey', headers), { message: /"Invalid passkey"; your file is kept/ });
     assert.equal(readFileSync(path, 'utf8'), rows);
   }
   await replaceBy('a,b', { 'content-type': 'text/csv' });
   await replaceBy('c,d', { 'content-type': 'text/plain' });
   assert.equal(readFileSync(path, 'utf8'), 'c,d');
+});
+
+test('an empty reply of any type does not replace a file of any size', async (t) => {
+  const site = await TestSite.start(t);
+  const user = await UrlUser.open(t);
+  for (const rows of ['a,b', 'a,b\n'.repeat(200)]) {
+    writeFileSync(user.path('table.csv'), rows);
+    for (const headers of [{}, { 'content-type': 'text/csv' }, TAGGED_JSON]) {
+      Object.assign(site, { bytes: Buffer.alloc(0), headers });
+      await assert.rejects(user.get(site.url('table.csv'), { overwrite: true }), /empty reply; your file is kept/);
+      assert.equal(readFileSync(user.path('table.csv'), 'utf8'), rows);
+    }
+  }
 });
 
 test('text with the type of a page is refused, unless it gets the name of one', async (t) => {

@@ -49,6 +49,20 @@ test('commands and the library say to restart a peer of the last release, and ch
   assert.match((await peers.control('old', 'key').ended()).stdout, /No key is saved/);
 });
 
+test('a key is forgotten although a peer of the last release runs', async (t) => {
+  await using peers = await mixedPeers(t, LAST_RELEASE);
+  await writeFile(peers.stage.path('key'), '7'.repeat(64), { mode: 0o600 });
+  assert.equal((await peers.control('old', 'key', peers.stage.path('key')).ended()).code, 0);
+  await peers.peer('old');
+  peers.upgrade();
+
+  const { code, stdout, stderr } = await peers.control('old', 'key', '--forget').ended();
+  assert.match(stdout, /No key is saved/);
+  // The running peer still has the key.
+  assert.equal(code, 1);
+  assert.match(stderr, RESTART);
+});
+
 // The background peer came with 0.3.0.
 for (const release of releasesFrom('0.3.0')) {
   test(`\`stop\` ends a peer of ${release.version}`, async (t) => {

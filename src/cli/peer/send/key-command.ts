@@ -29,10 +29,8 @@ export function keyCommand() {
       if (forget && file !== undefined) command.error('error: --forget takes no file; give only one of them');
       const data = await dataOfPeer(which);
       const running = describeRunningPeer(data);
-      // A peer that hangs must not keep the user from forgetting a key that has leaked.
-      await running.catch((error: { code?: string }) => {
-        if (error.code === 'OTHER_RELEASE') throw error;
-      });
+      // The key may have leaked, so `--forget` waits for no peer.
+      if (!forget) await running.catch(refuseOtherRelease);
       if (forget) saveKey(data, null);
       else if (file !== undefined) saveKey(data, readMemberKey(file, {})!);
       const saved = savedKey(data);
@@ -50,4 +48,8 @@ export function keyCommand() {
       printError(`To change that, end it with \`${stopCall(data)}\`, and start it again.`);
       if (peer.key !== null) printError('If a service or a configuration file gives it --key-file, change that too.');
     });
+}
+
+function refuseOtherRelease(error: { code?: string }): void {
+  if (error.code === 'OTHER_RELEASE') throw error;
 }

@@ -135,7 +135,7 @@ test(`beside ${LAST_RELEASE.version}, a change either takes effect or is refused
     'the instance to join',
     async () => (await new TrackerApi(upgraded).request('GET', '/readyz')).status === 200,
   );
-  assert.match((await admission(old, 'unblock', sha1s[0])).stderr, /lacks feature level 6/);
+  assert.match((await admission(old, 'unblock', sha1s[0])).stderr, /this instance is not upgraded yet/);
   assert.equal((await admission(upgraded, 'block', sha1s[0])).code, 0);
   assert.equal((await new TrackerApi(old).admission('deny')).mode, 'deny');
   assert.equal((await admission(upgraded, 'import', file, '--list', 'deny')).code, 0);

@@ -73,6 +73,9 @@ export class SharedFacts {
   }
 }
 
-const [SECONDS, IS_PRIVATE, HOLDS_HTTP, CONFIRM_BEFORE] = [0, 1, 2, 3];
+const SECONDS = 0;
+const IS_PRIVATE = 1;
+const HOLDS_HTTP = 2;
+const CONFIRM_BEFORE = 3;
 const WORDS = 4;
 const KEY_WORDS = 4;

@@ -8,8 +8,8 @@ export function OtherRelease() {
     <AppShell subtitle="peer" nav={[]} status={null}>
       <Page title="Upgrade">
         <Banner tone="warning" title="Restart your peer">
-          It runs another release than this page. <code>swarmkeeper list</code> prints the command that restarts it. If
-          you have done that already, reload this page.
+          Your peer and this page are from different releases. <code>swarmkeeper list</code> prints the command that
+          restarts it. If you have done that already, reload this page.
         </Banner>
       </Page>
     </AppShell>

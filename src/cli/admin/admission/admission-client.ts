@@ -51,7 +51,7 @@ export class AdmissionClient {
   summary(): Promise<AdmissionSummary> {
     return this.ask('/summary', AdmissionSummarySchema).catch((error: CommandError) => {
       if (error.code !== 'NOT_FOUND') throw error;
-      throw new CommandError('OLD_MEMBERS', 'this instance lacks feature level 6; upgrade it, or use its own command');
+      throw new CommandError('OLD_MEMBERS', 'this instance is not upgraded yet; upgrade it, or use its own command');
     });
   }
 

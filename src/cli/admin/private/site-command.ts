@@ -151,7 +151,7 @@ async function remove(client: SiteClient, sha1: string, reason: string | undefin
   if (mode !== 'allow' && (await readContent(client, sha1))?.removalReason === undefined) {
     throw new CommandError(
       'OLD_MEMBERS',
-      `${sha1} is still served, because this instance lacks feature level 6; upgrade all instances, then remove it again`,
+      `${sha1} is still served, because this instance is not upgraded yet; upgrade all instances, then remove it again`,
     );
   }
   if (!json) printLine(`Removed ${sha1}. Its clients are refused from now on.`);

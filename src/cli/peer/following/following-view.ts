@@ -30,8 +30,9 @@ export class FollowingView {
   readonly #news: FollowingNews;
   /** A terminal has a table of the followers instead of a line for each change. */
   readonly #hasTable: boolean;
-  /** By `FollowingStatus.id`. */
+  /** The warnings that were printed. */
   readonly #warned = new Set<string>();
+  /** By `FollowingStatus.id`. */
   readonly #shown = new Map<string, Shown>();
 
   constructor(peer: LocalPeer, view: TransferView, options: NewsOptions & { readonly json: boolean }) {
@@ -109,7 +110,8 @@ export class FollowingView {
     if (this.#hasTable) return;
     for (const { id, name, host, reason } of this.#peer.deliveries.absentFollowers(content.sha1, followers)) {
       const line = `${shownName(name)} cannot follow ${content.name}: ${reason}`;
-      if (id !== host || this.#warned.has(line)) continue;
+      const cameByItself = id === host;
+      if (!cameByItself || this.#warned.has(line)) continue;
       this.#warned.add(line);
       this.#view.warn(line);
     }

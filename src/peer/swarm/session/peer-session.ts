@@ -221,7 +221,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   get requestBytes(): number {
     if (!this.isExact) return BLOCK_BYTES;
-    if (!this.isExact || this.#hasRejectedHuge) return LARGE_REQUEST_BYTES;
+    if (this.#hasRejectedHuge) return LARGE_REQUEST_BYTES;
     const isFast = this.downMeter.bytesPerSecond(this.#download.now()) >= HUGE_FROM_BYTES_PER_SECOND;
     return isFast ? MAX_BLOCK_BYTES : LARGE_REQUEST_BYTES;
   }

@@ -144,7 +144,7 @@ export function stallOf(body: Uint8Array): number | undefined {
 const HEADER_BYTES = 8;
 const ID = 4;
 const STATUS = 2;
-/** A read barrier travels as an empty change, which the master answers with their commit index. */
+/** A read barrier travels as an empty change, which the master answers with its commit index. */
 const READ_BARRIER: AdminRequest = { type: 'change-admission', change: { list: 'allow' } };
 
 export function isReadBarrier(change: AdmissionChange): boolean {

@@ -9,7 +9,6 @@ const CONTENTS_AT_ONCE = 2_000;
 /**
  * Builds an index of all contents in the tables, each in its newest version. The tables change meanwhile, so each content is read at
  * a different moment.
- * @param db from `openForContents`
  * @param index an empty one. It can be queried while it is filled
  * @throws {TooManyContentsError}
  */

@@ -32,7 +32,6 @@ export class Candidates {
   readonly #placeOf: StatementSync;
   readonly #atPlace: StatementSync;
 
-  /** @param db from `openForContents` */
   constructor(db: DatabaseSync, byName: ContentsByName) {
     this.#byName = byName;
     this.#following = db.prepare('SELECT sha1 FROM SWARM WHERE sha1 > ? ORDER BY sha1 LIMIT ?');

@@ -47,7 +47,6 @@ export type ReadPage = (after: string, limit: number, name?: string) => unknown[
 
 /**
  * Prepares to read the list, which leaves out a content while a newer one from the same place has seeders.
- * @param db from `openForContents`
  * @param asArrays whether to return each content as an array of its fields
  */
 export function preparePages(db: DatabaseSync, asArrays = false): ReadPage {

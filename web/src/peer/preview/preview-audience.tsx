@@ -22,7 +22,7 @@ const EFFECTS: Partial<Record<PreviewView['targets'][number]['mode'], string>> =
 const MACHINES: readonly { state: PreviewView['machines'][number]['state']; icon: IconName; label: string }[] = [
   { state: 'other-key', icon: 'lock', label: 'Other key, will get nothing' },
   { state: 'unknown', icon: 'warning', label: 'Not found' },
-  { state: 'needs-upgrade', icon: 'warning', label: 'Needs an upgrade, will get it then' },
+  { state: 'needs-upgrade', icon: 'warning', label: 'Will get it after an upgrade' },
   { state: 'absent', icon: 'clock', label: 'Off, will get it later' },
   { state: 'present', icon: 'system', label: 'On now' },
 ];

@@ -1,6 +1,7 @@
 // An upgrade replaces the commands and the pages, but not the peer that runs.
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -11,6 +12,7 @@ import { Stage } from '../peer/stage.ts';
 import { mixedPeers } from './mixed-peers.ts';
 import { LAST_RELEASE, programOf, releasesFrom } from './releases.ts';
 
+const KEY = randomBytes(32).toString('hex');
 const RESTART = /restart your peer: .* Run `swarmkeeper stop --data .*`swarmkeeper peer --background --data /;
 
 test('commands and the library say to restart a peer of the last release, and change nothing', async (t) => {
@@ -18,7 +20,7 @@ test('commands and the library say to restart a peer of the last release, and ch
   const { stage } = peers;
   const exam = stage.path('exam');
   await stage.write('exam', 1_000);
-  await writeFile(stage.path('key'), '7'.repeat(64), { mode: 0o600 });
+  await writeFile(stage.path('key'), KEY, { mode: 0o600 });
   await peers.peer('old');
   assert.equal((await peers.run('old', 'share', exam, '--background').ended()).code, 0);
   peers.upgrade();
@@ -51,7 +53,7 @@ test('commands and the library say to restart a peer of the last release, and ch
 
 test('a key is forgotten although a peer of the last release runs', async (t) => {
   await using peers = await mixedPeers(t, LAST_RELEASE);
-  await writeFile(peers.stage.path('key'), '7'.repeat(64), { mode: 0o600 });
+  await writeFile(peers.stage.path('key'), KEY, { mode: 0o600 });
   assert.equal((await peers.control('old', 'key', peers.stage.path('key')).ended()).code, 0);
   await peers.peer('old');
   peers.upgrade();

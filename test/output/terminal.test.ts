@@ -50,8 +50,8 @@ test('text from other people cannot control the terminal', { skip: missingProgra
     assert.equal(JSON.parse(first).name, HOSTILE_NAME, '--json must print the exact name');
     const stage = await Stage.open(t, instance.network);
     const options = stage.args.filter((arg) => arg !== '--json');
-    const ambiguous = await linesOf(['get', 'film', ...options, '--data', stage.path('data')]);
-    has(ambiguous, '2 contents start with "film"; give the sha1 of one:');
+    const ambiguous = await linesOf(['get', HOSTILE_NAME, ...options, '--data', stage.path('data')]);
+    has(ambiguous, '; give the sha1 of one:');
     for (const { infoHash } of contents) has(ambiguous, `\n  ${Buffer.from(infoHash).toString('hex')}  `);
   });
 

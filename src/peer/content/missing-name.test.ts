@@ -25,8 +25,8 @@ async function answerTo(t: TestContext, typed: string, nearby?: string[], listed
   const cluster = {
     tracker: listed && { host: '192.0.2.99', port: 6_969 },
     answersNow: async () => listed !== undefined,
-    named: async (name: string) => (listed ? having(name) : await silence()),
-    search: async ({ name = '', search = name, stale }) => {
+    named: async (name: string) => (listed ? having(name).filter((each) => each.name === name) : await silence()),
+    search: async ({ search, stale }) => {
       assert.ok(stale, 'a mistyped name must not make a large tracker write its tables');
       return { contents: having(search), next: null, total: null };
     },
@@ -57,6 +57,15 @@ test("so does a mistyped name of the cluster's list", async (t) => {
   assert.deepEqual(await answerTo(t, 'elsson', undefined, ['film', 'lesson']), [
     'NO_SUCH_CONTENT: nothing shared is named "elsson"; did you mean "lesson"?',
   ]);
+});
+
+test('the beginning of names gets a few of them, and takes none', async (t) => {
+  assert.deepEqual(
+    await answerTo(t, 'holiday', ['holiday photos'], ['holiday films', 'holiday maps', 'holiday songs']),
+    [
+      'NO_SUCH_CONTENT: nothing shared is named "holiday"; did you mean "holiday photos" or "holiday films" or "holiday maps"?',
+    ],
+  );
 });
 
 test('a name that exists is found, although a similar one does too', async (t) => {

@@ -5,7 +5,6 @@ import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { areSiblings } from '../../runtime/text/did-you-mean.ts';
 import { nearestName } from '../../runtime/text/nearest-name.ts';
-import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import type { Directory } from '../discovery/directory.ts';
 import type { Network } from '../discovery/network/network.ts';
 import type { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
@@ -19,6 +18,7 @@ const TYPO_MS = 1_000;
 const MAX_WATCHED = 8;
 /** For each question to the cluster. */
 const MAX_SIMILAR = 200;
+const MAX_SUGGESTED = 3;
 
 export interface NameSources {
   readonly directory: Pick<Directory, 'find' | 'search' | 'nearbyNames'>;
@@ -29,7 +29,8 @@ export interface NameSources {
 interface Survey {
   /** True if some list has the name after all. */
   readonly isListed: boolean;
-  readonly nearest: string | undefined;
+  /** The names that the user may have meant, the nearest first. */
+  readonly similar: readonly string[];
 }
 
 /** The number of searches under way in each directory. */
@@ -42,32 +43,31 @@ const searches = new WeakMap<NameSources['directory'], number>();
  */
 export function withGuesses(sources: NameSources, onWaiting?: (message: string) => void): Pick<Directory, 'find'> {
   return {
-    async find(name, match = 'start') {
+    async find(name) {
       const answered = Promise.withResolvers<void>();
-      const finding = sources.directory.find(name, match, answered.resolve);
+      const finding = sources.directory.find(name, answered.resolve);
       const decided = Promise.race([finding, answered.promise]);
-      const nearest = await earlyGuess(sources, name, match, decided, onWaiting);
-      if (nearest !== undefined) throw mistyped(sources, name, nearest);
+      const early = await earlyGuess(sources, name, decided, onWaiting);
+      if (early) throw mistyped(sources, name, early);
       return await finding.catch(async (error: TrackerError) => {
         if (error.code !== 'NO_SUCH_CONTENT' && error.code !== 'NO_TRACKER') throw error;
-        const nearest = (await surveyFor(sources, name, match))?.nearest;
-        throw nearest === undefined ? await withAdvice(sources, error) : mistyped(sources, name, nearest);
+        const { similar = [] } = (await surveyFor(sources, name)) ?? {};
+        throw similar.length === 0 ? await withAdvice(sources, error) : mistyped(sources, name, similar);
       });
     },
   };
 }
 
 /**
- * Returns the name that was meant, if that is clear before the search ends.
+ * Returns the similar names, if it is clear before the search ends that one of them was meant.
  * @param finding settles when there is nothing more to guess
  */
 async function earlyGuess(
   sources: NameSources,
   name: string,
-  match: NameMatch,
   finding: Promise<unknown>,
   onWaiting: ((message: string) => void) | undefined,
-): Promise<string | undefined> {
+): Promise<readonly string[] | undefined> {
   const ended = Promise.allSettled([finding]).then(() => undefined);
   const { directory } = sources;
   const { scope } = sources.network;
@@ -76,19 +76,20 @@ async function earlyGuess(
   void ended.then(() => count(-1));
   if (!(await Promise.race([ended, after(scope, PROMPT_MS)])) || searches.get(directory)! > MAX_WATCHED)
     return undefined;
-  const surveyed = Promise.all([surveyFor(sources, name, match), after(scope, TYPO_MS - PROMPT_MS)]);
+  const surveyed = Promise.all([surveyFor(sources, name), after(scope, TYPO_MS - PROMPT_MS)]);
   const [survey] = (await Promise.race([ended, surveyed])) ?? [];
   if (!survey || survey.isListed) return undefined;
-  if (survey.nearest !== undefined && !areSiblings(name, survey.nearest)) return survey.nearest;
+  if (survey.similar.length > 0 && !areSiblings(name, survey.similar[0])) return survey.similar;
   onWaiting?.(`Nobody seems to share ${JSON.stringify(name)}; still looking`);
   return undefined;
 }
 
 /** The error has the nearest name as `meant`, also in a reply of the peer's API. */
-function mistyped({ cluster }: NameSources, name: string, nearest: string): TrackerError {
-  const message = `nothing shared is named ${JSON.stringify(name)}; did you mean ${JSON.stringify(nearest)}?`;
+function mistyped({ cluster }: NameSources, name: string, similar: readonly string[]): TrackerError {
+  const choices = similar.map((each) => JSON.stringify(each)).join(' or ');
+  const message = `nothing shared is named ${JSON.stringify(name)}; did you mean ${choices}?`;
   return Object.assign(new TrackerError(cluster.tracker ? 'NO_SUCH_CONTENT' : 'NO_TRACKER', message), {
-    meant: nearest,
+    meant: similar[0],
   });
 }
 
@@ -113,30 +114,30 @@ export async function withAdvice(
 }
 
 /** Returns undefined if the lists cannot be read. */
-async function surveyFor(
-  { directory, cluster }: NameSources,
-  name: string,
-  match: NameMatch,
-): Promise<Survey | undefined> {
+async function surveyFor({ directory, cluster }: NameSources, name: string): Promise<Survey | undefined> {
   try {
     const names = [...((await directory.nearbyNames())?.names ?? [])];
     // A cluster's list may be huge. One mistake leaves the start or the end of a name intact.
     const letters = [...name];
     const third = Math.ceil(letters.length / 3);
     const parts = [letters.slice(0, third), letters.slice(-third)].map((part) => ({ search: part.join('') }));
-    for (const query of cluster.tracker ? [{ name }, ...parts] : []) {
+    for (const query of cluster.tracker ? [{ search: name }, ...parts] : []) {
       const { contents } = await directory.search({ ...query, limit: MAX_SIMILAR, stale: true });
       names.push(...contents.flatMap((content) => content.name ?? []));
     }
-    const wanted = name.normalize();
-    const isListed = names.some((each) =>
-      match === 'start' ? each.normalize().startsWith(wanted) : each.normalize() === wanted,
-    );
-    return { isListed, nearest: isListed ? undefined : nearestName(name, names) };
+    const isListed = names.some((each) => each.normalize() === name.normalize());
+    return { isListed, similar: isListed ? [] : similarNames(name, names) };
   } catch (error) {
     if (error instanceof TrackerError) return undefined;
     throw error;
   }
+}
+
+function similarNames(typed: string, names: readonly string[]): string[] {
+  const nearest = nearestName(typed, names);
+  if (nearest === undefined) return [];
+  const longer = names.filter((each) => each.normalize().startsWith(typed.normalize()));
+  return [...new Set([nearest, ...longer.sort()])].slice(0, MAX_SUGGESTED);
 }
 
 /** It must not keep a command running that has found its content. */

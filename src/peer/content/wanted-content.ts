@@ -15,13 +15,11 @@ import { checkPath } from '../../bittorrent/torrent-paths.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
 import type { Version } from '../base/versions/version.ts';
-import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import type { Directory } from '../discovery/directory.ts';
 import type { Network } from '../discovery/network/network.ts';
 import { peersOfLink } from '../discovery/peers-of-link.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
-import { visibleName } from '../store/ownership/saved-name.ts';
 import type { OfferedAs } from './offered-as.ts';
 
 /** What is known about a content to download. Pass it to `ContentList.download`. */
@@ -69,7 +67,6 @@ export class WantedError extends CodedError<WantedErrorCode> {
 export async function findWanted(
   text: string,
   directory: Pick<Directory, 'find'>,
-  match?: NameMatch,
   network?: Network,
 ): Promise<WantedContent> {
   const nothing = { trackers: [], peers: [] };
@@ -80,11 +77,11 @@ export async function findWanted(
   // Accept only names that end in .torrent: a partly downloaded file has the name of its content.
   const isTorrent = text.toLowerCase().endsWith('.torrent');
   if (text.includes('/') || text.includes(sep) || (isTorrent && existsSync(text))) return await fromFile(text);
-  const { sha1, name, size, namesakes, origin, versions, publisher } = await directory.find(text, match);
+  const { sha1, name, size, namesakes, origin, versions, publisher } = await directory.find(text);
   return {
     infoHash: parseInfoHash(sha1),
     name: name ?? undefined,
-    saveAs: askedName(text, name ?? ''),
+    saveAs: checkedName(text),
     size: size ?? undefined,
     namesakes,
     origin,
@@ -92,11 +89,6 @@ export async function findWanted(
     ...(versions && { claimed: versions }),
     ...nothing,
   };
-}
-
-/** Returns the typed name if it is complete. Otherwise returns the listed name, whose end the user has not seen. */
-function askedName(text: string, listed: string): string {
-  return checkedName(listed.normalize() === text.normalize() ? text : visibleName(listed));
 }
 
 /**

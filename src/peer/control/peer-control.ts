@@ -27,7 +27,7 @@ export interface PeerControl extends AsyncDisposable {
   /**
    * Starts a download. A content that the peer has already stays as it is and where it is; only `files` adds to its
    * wanted files.
-   * @param content a name or the beginning of one from the cluster's list, a sha1, a magnet link, the path or URL of
+   * @param content the exact name of a shared content, a sha1, a magnet link, the path or URL of
    * a torrent file, or the URL of any other file
    */
   get(content: string, options?: GetOptions): Promise<ContentHandle>;

@@ -106,12 +106,10 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const text = typeof what === 'string' ? what : undefined;
   const folder = folderOf(request);
   const isUpdate = request.update || isAtomic || isFollowed;
-  // Updates run unattended. While the publisher is away, a longer name would be somebody else's content.
-  const match = isUpdate ? 'whole' : 'start';
   const lookUpIn = async (directory: Pick<Directory, 'find'>) => {
     const given = (await request.fetchTorrent?.()) ?? what;
     if (typeof given !== 'string') return wantedTorrent(given.bytes, given.called);
-    return await untilAborted(findWanted(given, directory, match, peer.discovery.network), signal);
+    return await untilAborted(findWanted(given, directory, peer.discovery.network), signal);
   };
   const lookUp = () => lookUpIn(peer.discovery.directory);
   const guessing = withGuesses(peer.discovery, isUpdate ? undefined : request.onWaiting);

@@ -28,7 +28,7 @@ async function open(t: TestContext, list?: readonly ListedContent[]) {
     );
   const cluster = {
     answersNow: async () => list !== undefined,
-    named: async (typed: string) => list?.filter(({ name }) => name?.startsWith(typed)) ?? (await silence()),
+    named: async (typed: string) => list?.filter(({ name }) => name === typed) ?? (await silence()),
   };
   const warnings: string[] = [];
   const directory = new Directory(
@@ -41,20 +41,20 @@ async function open(t: TestContext, list?: readonly ListedContent[]) {
   return { network, one, two, warnings, find: (name: string) => network.until(directory.find(name)) };
 }
 
-test('finds a name, its beginning or another form of it without waiting for a tracker', async (t) => {
+test('finds a name or another form of it without waiting for a tracker', async (t) => {
   const { network, one, two, find } = await open(t);
   one.add('cafe\u0301');
   two.add('café au lait');
   assert.equal((await find('café')).origin, 'shared by pc-1 (192.0.2.1)');
-  assert.equal((await find('café a')).name, 'café au lait');
+  assert.equal((await find('café au lait')).name, 'café au lait');
   assert.equal(network.clock.now(), ALONE_MS + 2 * COLLECT_MS);
   await assert.rejects(find('tea'), { code: 'NO_TRACKER', message: /no machine in this network shares "tea"/ });
 });
 
-test('a beginning that many names have does not stand for the only one that fits into an answer', async (t) => {
+test('a longer name is not found', async (t) => {
   const { one, find } = await open(t);
-  for (const end of 'ab') one.add('x'.repeat(254) + end);
-  await assert.rejects(find('x'.repeat(254)), { code: 'AMBIGUOUS_NAME' });
+  one.add('build-17');
+  await assert.rejects(find('build-1'), { code: 'NO_TRACKER' });
 });
 
 test('of two contents with one name, neither wins, even if the first question to one of them is lost', async (t) => {
@@ -76,10 +76,8 @@ test('of two versions with one name, the higher number wins, whenever they were 
   const newer = testVersion(2);
   one.add('lesson', { seed: 'version 1', sharedAt: 9_000, encodedVersion: encodeVersion(older) });
   two.add('lesson', { seed: 'version 2', sharedAt: 1_000, encodedVersion: encodeVersion(newer) });
-  for (const typed of ['lesson', 'les']) {
-    const { sha1, versions } = await find(typed);
-    assert.deepEqual([sha1, versions], [newer.sha1, [newer]]);
-  }
+  const { sha1, versions } = await find('lesson');
+  assert.deepEqual([sha1, versions], [newer.sha1, [newer]]);
   await network.pass(6_000);
   assert.deepEqual(warnings, []);
 });

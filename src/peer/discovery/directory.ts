@@ -5,13 +5,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { ContentsPage, ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
-import {
-  AmbiguousNameError,
-  type FoundContent,
-  findContent,
-  MAX_CANDIDATES,
-  type NameMatch,
-} from './cluster/find-content.ts';
+import { type FoundContent, findContent } from './cluster/find-content.ts';
 import type { NearbyList } from './local/lists.ts';
 import type { NameSearch } from './local/names.ts';
 import type { NearbyContent } from './local/nearby-contents.ts';
@@ -100,22 +94,22 @@ export class Directory {
   }
 
   /**
-   * Returns the content of that name or, if there is none, the only one whose name starts with it.
+   * Returns the content of exactly that name.
    * @param onAnswer is called as soon as a peer of this network has such a name. The search may then still wait for
    *   others
    * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT; NO_TRACKER if no cluster answers and no peer has
    *   the name
    */
-  async find(name: string, match: NameMatch = 'start', onAnswer?: () => void): Promise<NamedFind> {
+  async find(name: string, onAnswer?: () => void): Promise<NamedFind> {
     const neighbours = this.#neighbours;
-    if (!neighbours) return findContent(await this.#cluster.named(name), name, match);
+    if (!neighbours) return findContent(await this.#cluster.named(name), name);
     // Its failure matters only if the network has no answer either.
     const listed = this.#cluster.named(name).catch((error: Error) => error);
     const { clock, signal } = this.#scope;
     const answered = Promise.withResolvers<undefined>();
     void answered.promise.then(onAnswer);
     const search = await this.#searches.run(signal, async () => {
-      const search = neighbours.names.search(name, () => answered.resolve(undefined), match);
+      const search = neighbours.names.search(name, () => answered.resolve(undefined));
       if (search.found.size > 0) answered.resolve(undefined);
       await search.asked;
       await pause(clock, COLLECT_MS, signal).catch((error) => {
@@ -124,11 +118,10 @@ export class Directory {
       });
       return search;
     });
-    const counts = (each: ListedContent) => match === 'start' || each.name?.normalize() === name.normalize();
     // The cluster's list has only the newest version, however slow multicast is.
     let isListed = false;
     void listed.then((all) => {
-      isListed = Array.isArray(all) && all.some((each) => counts(each) && each.seeders > 0);
+      isListed = Array.isArray(all) && all.some((each) => each.seeders > 0);
     });
     try {
       const isProven = search.hasPublisher;
@@ -139,20 +132,17 @@ export class Directory {
           signal,
           Promise.race([listed, answered.promise]),
         );
-        if (Array.isArray(first) && !first.some(counts))
-          await withTimeout(clock, UNLISTED_MS, signal, answered.promise);
+        if (Array.isArray(first) && first.length === 0) await withTimeout(clock, UNLISTED_MS, signal, answered.promise);
         // A cluster that fails immediately must not cut the search short.
-        if (first instanceof Error && !(first instanceof AmbiguousNameError))
-          await search.hearAll(() => search.found.size > 0, signal);
+        if (first instanceof Error) await search.hearAll(() => search.found.size > 0, signal);
         if (search.found.size > 0) await pause(clock, COLLECT_MS, signal);
       }
       // Without a prompt answer of the publisher, the network is slow or the publisher is away. Any peer may have a
       // later version then.
       if (!isProven && search.found.size > 0) await search.hearAll(() => isListed, signal);
       // If several contents match, the cluster's list may tell which of them is current.
-      const alone = await choose(name, match, [], search).catch(ignoreTrackerError);
-      const found =
-        alone && !(await this.#cluster.answersNow()) ? alone : await choose(name, match, await listed, search);
+      const alone = await choose(name, [], search).catch(ignoreTrackerError);
+      const found = alone && !(await this.#cluster.answersNow()) ? alone : await choose(name, await listed, search);
       this.#scope.spawn(() => this.#watchForLate(name, found, listed, search));
       const versions = search.found.versions.of(found.sha1);
       return versions.length > 0 ? { ...found, versions } : found;
@@ -171,7 +161,7 @@ export class Directory {
     const both = Promise.all([listing().catch(ignoreTrackerError), this.#hearAll(name, signal)]);
     const [listed = [], nearby] = await untilAborted(both, signal);
     return [...listed, ...(nearby?.all ?? [])]
-      .filter((each) => each.seeders > 0 && each.name?.normalize() === name.normalize())
+      .filter((each) => each.seeders > 0)
       .map(({ sha1, publisher }) => ({ sha1, versions: nearby?.versions.of(sha1) ?? [], listedKey: publisher }));
   }
 
@@ -206,7 +196,7 @@ export class Directory {
   }
 
   async #hearAll(name: string, signal: AbortSignal): Promise<NameSearch['found'] | undefined> {
-    const search = this.#neighbours?.names.search(name, () => {}, 'whole');
+    const search = this.#neighbours?.names.search(name, () => {});
     if (!search) return undefined;
     try {
       await search.asked;
@@ -248,9 +238,7 @@ export class Directory {
       for (let waitedMs = 0; waitedMs < LATE_MS; waitedMs += COLLECT_MS) {
         await this.#scope.sleep(COLLECT_MS);
         if (waitedMs >= ASKED_ON_MS) search.quiet();
-        const other = together(all, search).find(
-          (each) => each.sha1 !== chosen.sha1 && each.seeders > 0 && each.name?.normalize() === name.normalize(),
-        );
+        const other = together(all, search).find((each) => each.sha1 !== chosen.sha1 && each.seeders > 0);
         if (!other) continue;
         const which = (each: ListedContent) => `${each.sha1}${each.origin ? `, ${each.origin}` : ''}`;
         const message = `another content is named ${JSON.stringify(name)} too: ${which(other)}. This download is ${which(chosen)}. To get the other one, give its sha1`;
@@ -275,15 +263,11 @@ function together(listed: readonly ListedContent[], { found }: NameSearch): List
   return [...listed.map(annotated), ...rest().filter((each) => !found.versions.isReplaced(each))];
 }
 
-async function choose(name: string, match: NameMatch, listed: Listed, search: NameSearch): Promise<FoundContent> {
-  if (listed instanceof Error && (search.found.size === 0 || (listed as TrackerError).code === 'AMBIGUOUS_NAME')) {
+async function choose(name: string, listed: Listed, search: NameSearch): Promise<FoundContent> {
+  if (listed instanceof Error && search.found.size === 0) {
     throw (listed as TrackerError).code === 'NO_TRACKER' ? nobodyHas(JSON.stringify(name), listed) : listed;
   }
-  const all = together(listed instanceof Error ? [] : listed, search);
-  const found = findContent(all, name, match);
-  if (!search.hasMore || found.name?.normalize() === name.normalize()) return found;
-  const problem = `many contents start with ${JSON.stringify(name)}; give more of the name, or the sha1 of one`;
-  throw new AmbiguousNameError(problem, all.slice(0, MAX_CANDIDATES), all.length);
+  return findContent(together(listed instanceof Error ? [] : listed, search), name);
 }
 
 /** Returns the error for a content that no peer of this network has, while there is no cluster to ask. */

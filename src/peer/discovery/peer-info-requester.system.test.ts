@@ -12,7 +12,7 @@ import { Scope } from '../../runtime/scope.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { PAGE } from './cluster/cluster-api.ts';
 import { ClusterLink } from './cluster/cluster-link.ts';
-import { AmbiguousNameError, type FoundContent, findContent } from './cluster/find-content.ts';
+import { type FoundContent, findContent } from './cluster/find-content.ts';
 import { Network } from './network/network.ts';
 import { PeerInfoRequester, type RequesterOptions } from './peer-info-requester.ts';
 import { HurriedClock } from './testing/hurried-clock.ts';
@@ -90,7 +90,7 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
     assert.throws(() => a.requester.announce(content, content), { code: 'PRIVATE' });
   });
 
-  test('lists contents page by page, and finds one by its name or the start of it', async () => {
+  test('lists contents page by page, and finds one by its exact name', async () => {
     await using a = await open(cluster());
     const unique = randomBytes(6).toString('hex');
     const names = [`${unique} film.mkv`, `${unique} film.mkv.nfo`, `${unique} Música 🎬`, 'x'.repeat(300)];
@@ -99,15 +99,10 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
     await waitFor('all answers', () => contents.every(({ answers }) => answers.length > 0));
     const sha1 = (i: number) => formatInfoHash(contents[i].infoHash);
     assert.equal((await a.find(names[0])).sha1, sha1(0));
-    assert.equal((await a.find(`${unique} film.mkv.`)).sha1, sha1(1));
-    assert.equal((await a.find(`${unique} Mu\u0301`)).sha1, sha1(2));
+    assert.equal((await a.find(`${unique} film.mkv.nfo`)).sha1, sha1(1));
+    assert.equal((await a.find(`${unique} Mu\u0301sica 🎬`)).sha1, sha1(2));
     assert.equal((await a.find('x'.repeat(255))).size, 3);
-    await assert.rejects(a.find(`${unique} film`), (error: unknown) => {
-      assert.ok(error instanceof AmbiguousNameError);
-      assert.deepEqual(new Set(error.candidates.map((each) => each.sha1)), new Set([sha1(0), sha1(1)]));
-      assert.match(error.message, /2 contents start with/);
-      return true;
-    });
+    assert.deepEqual(await a.requester.named(`${unique} film`), []);
     await assert.rejects(a.find(`${unique} book`), { code: 'NO_SUCH_CONTENT' });
 
     const listed = (await a.requester.search({ limit: PAGE })).contents.map((each) => each.sha1);
@@ -250,7 +245,7 @@ describe('a requester with one tracker', () => {
     assert.ok(pages.length > 1, `pages of ${pages}`);
     for (const { infoHash } of contents) assert.ok(listed.has(formatInfoHash(infoHash)));
     assert.equal((await a.find('many 1')).sha1, formatInfoHash(contents[1].infoHash));
-    await assert.rejects(a.find('many'), { code: 'AMBIGUOUS_NAME', message: /give more of the name/ });
+    await assert.rejects(a.find('many'), { code: 'NO_SUCH_CONTENT' });
   });
 
   test('announces at the interval that the tracker sets, never earlier', async () => {

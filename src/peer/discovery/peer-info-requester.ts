@@ -204,7 +204,7 @@ export class PeerInfoRequester {
   }
 
   /**
-   * Returns the contents of that name or, if there are none, those whose names start with it.
+   * Returns the contents of that name.
    * @throws {TrackerError} as `listNamed`
    */
   async named(name: string): Promise<ListedContent[]> {

@@ -83,7 +83,7 @@ test('a machine reports that it has the content without being asked again', asyn
 
 test('a user who looks at the files of an offer has not decided yet', async (t) => {
   const { receiver, downloads, sha1, peers, states, send } = await offerFile(t, null);
-  const wanted = await findWanted(sha1, receiver.discovery.directory, undefined, receiver.scope);
+  const wanted = await findWanted(sha1, receiver.discovery.directory);
   const content = await receiver.contents.download(wanted, { folder: downloads, peers, start: 'preview' });
   await waitFor('the list of files', () => content.state === 'paused');
   await waitFor('a report', () => {
@@ -98,7 +98,7 @@ test('a user who looks at the files of an offer has not decided yet', async (t) 
 
 test('a refusal holds although a check of the content ends after it', async (t) => {
   const { offers, receiver, downloads, sha1, peers, states, send } = await offerFile(t, null);
-  const wanted = await findWanted(sha1, receiver.discovery.directory, undefined, receiver.scope);
+  const wanted = await findWanted(sha1, receiver.discovery.directory);
   const content = await receiver.contents.download(wanted, { folder: downloads, peers });
   await waitFor('the download', () => content.state === 'seeding');
   const verified = Promise.withResolvers<void>();

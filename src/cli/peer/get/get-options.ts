@@ -8,7 +8,7 @@ export function declareGet() {
     .description('Download files and keep sharing them until Ctrl-C. Interrupted downloads resume')
     .argument(
       '<content...>',
-      'Name or name prefix as listed by `swarmkeeper contents`, info hash (sha1), magnet link, link of `share --link`, path or URL of a torrent file, or URL of any other file',
+      'Name as listed by `swarmkeeper contents`, info hash (sha1), magnet link, link of `share --link`, path or URL of a torrent file, or URL of any other file',
     )
     .option('-o, --output <folder>', 'Download folder; - writes a single file to the standard output, and exits', '.')
     .option('--peer <host:port>', 'Address of a peer that has the file or folder; may be repeated', peerAddresses)

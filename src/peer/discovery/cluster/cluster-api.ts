@@ -52,17 +52,21 @@ export interface ListedContent {
 }
 
 /**
- * Returns the contents with this name or, if there are none, those whose names start with it. If an instance dies between
- * pages, another one continues.
- * @throws {TrackerError} like `findContents`; AMBIGUOUS_NAME if very many names start with it
+ * Returns the contents with this name. If an instance dies between pages, another one continues.
+ * @throws {TrackerError} like `findContents`
  */
 export async function listNamed(finder: InstanceFinder, typed: string): Promise<ListedContent[]> {
   const found: ListedContent[] = [];
   const name = typed.length > MAX_CONTENT_NAME_BYTES ? typed.normalize() : typed;
   if (name === '' || name.length > MAX_CONTENT_NAME_BYTES) return found;
   for (let after: string | undefined; ; ) {
-    const { contents, next } = await ask(finder, pathOf({ limit: PAGE, name, after }), PAGE_SCHEMA);
-    found.push(...contents);
+    // A cluster that lacks the name lists the longer ones, or refuses because they are too many.
+    const page = await ask(finder, pathOf({ limit: PAGE, name, after }), PAGE_SCHEMA).catch((error: TrackerError) => {
+      if (error.code !== 'AMBIGUOUS_NAME') throw error;
+      return { contents: [], next: null };
+    });
+    const { contents, next } = page;
+    found.push(...contents.filter((each) => each.name?.normalize() === name.normalize()));
     if (next === null) return found;
     // Without this check, a wrong reply could make us request the same page forever.
     if (next <= (after ?? '')) {

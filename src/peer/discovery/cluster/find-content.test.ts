@@ -15,30 +15,25 @@ const content = (i: number, name: string | null): ListedContent => ({
 
 const named = (...names: (string | null)[]) => names.map((name, i) => content(i, name));
 
-test('prefers an exact name to names that start with it, whatever their order', () => {
+test('takes exactly the name, in any form of Unicode, and never a longer one', () => {
   assert.equal(findContent(named('big.iso.sig', null, 'big.iso', 'bigger'), 'big.iso').size, 2);
-  assert.equal(findContent(named('big.iso.sig', null, 'small'), 'big').size, 0);
   assert.equal(findContent(named('a\u0301'), '\u00e1').size, 0);
-});
-
-test('takes no longer name if the name must be whole', () => {
-  assert.equal(findContent(named('lesson-old', 'lesson'), 'lesson', 'whole').size, 1);
-  assert.throws(() => findContent(named('lesson-old'), 'lesson', 'whole'), { code: 'NO_SUCH_CONTENT' });
+  assert.throws(() => findContent(named('build-17'), 'build-1'), { code: 'NO_SUCH_CONTENT' });
 });
 
 test('lists several matches by sha1 and size', () => {
   const same = () => findContent(named('a', 'ab', 'a'), 'a');
   assert.throws(same, { code: 'AMBIGUOUS_NAME', message: /^2 contents are named "a"; give the sha1 of one:/ });
   assert.throws(
-    () => findContent(named('ab', 'ac', 'b'), 'a'),
+    () => findContent(named('a', 'a', 'b'), 'a'),
     (error: AmbiguousNameError) => {
       const [, first, second] = error.lines;
       assert.doesNotMatch(error.message, /\n/);
-      assert.equal(first, `  ${'0'.repeat(40)}  "ab", 0 bytes, date unknown, 1 seeder`);
-      assert.equal(second, `  ${'0'.repeat(39)}1  "ac", 1 bytes, date unknown, 1 seeder`);
+      assert.equal(first, `  ${'0'.repeat(40)}  "a", 0 bytes, date unknown, 1 seeder`);
+      assert.equal(second, `  ${'0'.repeat(39)}1  "a", 1 bytes, date unknown, 1 seeder`);
       assert.deepEqual(
-        error.candidates.map(({ name }) => name),
-        ['ab', 'ac'],
+        error.candidates.map(({ size }) => size),
+        [0, 1],
       );
       return true;
     },
@@ -69,7 +64,7 @@ test('lists contents with seeders first, then the newest, with their dates', () 
 });
 
 test('lists only the first of many matches', () => {
-  const names = Array.from({ length: 1000 }, (_, i) => `film ${i}`);
+  const names = Array.from({ length: 1000 }, () => 'film');
   assert.throws(
     () => findContent(named(...names), 'film'),
     (error: AmbiguousNameError) => {
@@ -96,5 +91,4 @@ test('takes the only one of several contents with this name that somebody can se
   ]) {
     assert.throws(() => findContent(list(...seeders), 'films'), { code: 'AMBIGUOUS_NAME' });
   }
-  assert.throws(() => findContent(list(0, 1), 'film'), { code: 'AMBIGUOUS_NAME' });
 });

@@ -5,7 +5,7 @@ import type { ListedContent } from './cluster-api.ts';
 /** Maximum number of contents listed in an error. */
 export const MAX_CANDIDATES = 10;
 
-/** Several contents match the given name. */
+/** Several contents have the given name. */
 export class AmbiguousNameError extends TrackerError {
   /** The first matches: those with seeders before others, then the newest first. */
   readonly candidates: readonly ListedContent[];
@@ -24,44 +24,35 @@ export class AmbiguousNameError extends TrackerError {
   }
 }
 
-/** `start` also takes a longer name, if nothing has the typed one. */
-export type NameMatch = 'whole' | 'start';
-
 export interface FoundContent extends ListedContent {
   /** How many other contents have exactly this name. */
   readonly namesakes: number;
 }
 
 /**
- * Finds the content with this name. If there is none, finds the only content whose name starts with it. If several have
- * the name but only one has seeders, that one is meant. The list leaves out older versions of a content, so the others
- * come from other people.
+ * Finds the content with exactly this name. If several have it but only one has seeders, that one is meant. The list
+ * leaves out older versions of a content, so the others come from other people.
  * @throws {AmbiguousNameError} {@link TrackerError} NO_SUCH_CONTENT
  */
-export function findContent(
-  contents: readonly ListedContent[],
-  name: string,
-  match: NameMatch = 'start',
-): FoundContent {
+export function findContent(contents: readonly ListedContent[], name: string): FoundContent {
   // Unicode has several forms of the same name, and some systems store a different form than they are given.
-  const wanted = name.normalize();
-  const exact = contents.filter((each) => each.name?.normalize() === wanted);
-  const takesStart = exact.length === 0 && match === 'start' && wanted !== '';
-  const found = takesStart ? contents.filter((each) => each.name?.normalize().startsWith(wanted)) : exact;
-  const meant = found.length === 1 ? found : exact.filter(({ seeders }) => seeders > 0);
+  const found = contents.filter((each) => each.name?.normalize() === name.normalize());
+  const meant = found.length === 1 ? found : found.filter(({ seeders }) => seeders > 0);
   if (meant.length === 1) return { ...meant[0], namesakes: found.length - 1 };
   const shown = JSON.stringify(name);
   if (found.length === 0) {
     const noFile = name.toLowerCase().endsWith('.torrent') ? `there is no torrent file ${shown}, and ` : '';
-    const rule = match === 'start' ? ' or starts with it' : ', and --update and --follow need the whole name';
     throw new TrackerError(
       'NO_SUCH_CONTENT',
-      `${noFile}nothing shared is named ${shown}${rule}; \`swarmkeeper contents\` lists everything that is shared`,
+      `${noFile}nothing shared is named ${shown}; \`swarmkeeper contents\` lists everything that is shared`,
     );
   }
-  const what = found === exact ? `are named ${shown}` : `start with ${shown}`;
   const first = found.toSorted(bySeedersThenDate).slice(0, MAX_CANDIDATES);
-  throw new AmbiguousNameError(`${found.length} contents ${what}; give the sha1 of one`, first, found.length);
+  throw new AmbiguousNameError(
+    `${found.length} contents are named ${shown}; give the sha1 of one`,
+    first,
+    found.length,
+  );
 }
 
 function bySeedersThenDate(a: ListedContent, b: ListedContent): number {

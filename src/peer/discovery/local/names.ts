@@ -1,7 +1,6 @@
 import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import { Quota } from '../../../runtime/quota.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import type { NameMatch } from '../cluster/find-content.ts';
 import { NAME_TOPIC, NameAnswers } from './name-answers.ts';
 import { NearbyContents } from './nearby-contents.ts';
 import { addressed, encodeNeighbourMessage, parseNeighbourMessage } from './neighbour-messages.ts';
@@ -16,14 +15,12 @@ const ANSWERING = { total: 2_000, perSource: 50 };
 
 /** A search for a name that is under way. */
 export interface NameSearch {
-  /** The contents of that name so far and, unless it must be whole, those whose names start with it. */
+  /** The contents of that name so far. */
   readonly found: NearbyContents;
-  /** Whether a peer has more of them than it told. */
-  readonly hasMore: boolean;
   /** Resolves when the first question is sent. */
   readonly asked: Promise<void>;
   /**
-   * Whether a peer's user shares something of exactly this name. A publisher proves what is newest; a copy may be of
+   * Whether a peer's user shares something of this name. A publisher proves what is newest; a copy may be of
    * any version.
    */
   readonly hasPublisher: boolean;
@@ -55,12 +52,10 @@ export class Names {
   }
 
   /** @param onAnswer is called when `found` has grown */
-  search(typed: string, onAnswer: () => void, match: NameMatch = 'start'): NameSearch {
+  search(typed: string, onAnswer: () => void): NameSearch {
     const name = comparable(typed);
-    const counts = (each: { readonly name: string }) =>
-      match === 'start' ? comparable(each.name).startsWith(name) : comparable(each.name) === name;
     const found = new NearbyContents();
-    found.add({ machine: this.#machine(), host: undefined }, [...this.#own.named(name)].filter(counts));
+    found.add({ machine: this.#machine(), host: undefined }, [...this.#own.named(name)]);
     // A peer that had nothing is not among the holders, so it answers again once it has.
     const answered = new Set<string>();
     const holders = new Set<string>();
@@ -77,11 +72,10 @@ export class Names {
       const answer = kind === 'answer' && !holders.has(sender) ? parseNeighbourMessage(data) : undefined;
       if (answer?.name !== name || (!answered.has(sender) && !quota.take(host))) return;
       answered.add(sender);
-      const { machine = host, contents = [], hasMore = false } = answer;
+      const { machine = host, contents = [] } = answer;
       if (contents.length > 0) holders.add(sender);
-      const matches = contents.filter(counts);
+      const matches = contents.filter((each) => comparable(each.name) === name);
       found.add({ machine, host }, matches);
-      search.hasMore ||= hasMore;
       if (matches.length > 0) onAnswer();
     });
     const shared = () => found.all.filter(({ sharedAt }) => sharedAt !== null);
@@ -120,13 +114,12 @@ export class Names {
     };
     const search = {
       found,
-      hasMore: false,
       asked,
       hearAll,
       quiet,
       end,
       get hasPublisher() {
-        return shared().some((each) => comparable(each.name!) === name);
+        return shared().length > 0;
       },
     };
     return search;

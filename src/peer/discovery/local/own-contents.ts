@@ -43,16 +43,12 @@ export class OwnContents {
     return this.#bySha1.get(own.sha1) === own && this.#bySha1.delete(own.sha1);
   }
 
-  /** Returns the contents of this name or, if there are none, those whose names start with it. */
+  /** Returns the contents of this name, with their versions. */
   named(typed: string): Iterable<NamedContent> {
     const wanted = comparable(typed);
-    const found = wanted === '' ? [] : [...this.#bySha1.values().filter(({ name }) => name?.startsWith(wanted))];
-    const exact = found.filter(({ name }) => name === wanted);
-    const matches = exact.length > 0 ? exact : found;
-    // Versions take much room, and cannot decide among many names.
-    const hasOneName = matches.every(({ name }) => name === matches[0].name);
-    return matches.values().map((own) => {
-      const version = hasOneName && own.content.encodedVersion;
+    const found = this.#bySha1.values().filter(({ name }) => wanted !== '' && name === wanted);
+    return found.map((own) => {
+      const version = own.content.encodedVersion;
       return { ...described(own), ...(version && { version }) };
     });
   }

@@ -40,7 +40,7 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
     ) => {
       const content = await peer.contents.download(
         {
-          ...(await findWanted(what, peer.discovery.directory, undefined, peer.discovery.network)),
+          ...(await findWanted(what, peer.discovery.directory, peer.discovery.network)),
           claimed,
         },
         { folder: join(home, 'downloads'), ...options },

@@ -181,6 +181,9 @@ export const PeerContentSchema = z
       description:
         'True if all files are there, but no peer sent the links, empty folders, modes and times that the content is known to have. Adding it again tries again',
     }),
+    awaitsChoice: z.boolean().optional().meta({
+      description: 'True if a preview has its list of files. Resuming it then downloads the chosen ones',
+    }),
     downSpeed: bytes.meta({ description: 'Bytes per second' }),
     upSpeed: bytes.meta({ description: 'Bytes per second' }),
     peers: count.meta({ description: 'Connected peers' }),

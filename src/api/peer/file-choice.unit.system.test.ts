@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
+import { openPeer } from '../../peer/control/open-peer.ts';
+import { makeEntries } from '../../peer/disk/tree/testing/disk-tree.ts';
+import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { ContentFolderSchema } from './file-schemas.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
@@ -65,6 +69,44 @@ test('shows what is in a content before anything is downloaded, and downloads on
   await choose([''], true);
   await reaches('seeding');
   assert.ok((await readFile(`${folder}/films/a/one.mkv`)).equals(await readFile(seeder.path('films/a/one.mkv'))));
+});
+
+test('a preview stays one through pauses and restarts, until its list is there or it is added plainly', async (t) => {
+  const folder = makeEntries(temporaryFolder(), 'films/one', 'films/two', 'songs/one');
+  const peers = [];
+  t.after(() => Promise.all(peers.map((peer) => peer.close())));
+  const open = async (data) => {
+    const cluster = { group: { host: '239.1.2.3', port: 9 }, instances: [{ host: '127.0.0.1', port: 9 }] };
+    const place = { data: join(folder, data), downloads: join(folder, 'to'), host: '127.0.0.1', localDiscovery: false };
+    const interfaces = ['127.0.0.1'];
+    peers.push(await openPeer({ ...place, keeps: 'everything', key: null, cluster: { ...cluster, interfaces } }));
+    return peers.at(-1);
+  };
+  const seeder = await open('seeder');
+  const films = (await seeder.share(join(folder, 'films'))).sha1;
+  const songs = (await seeder.share(join(folder, 'songs'))).sha1;
+  const withSeeder = { peers: [{ host: '127.0.0.1', port: seeder.port }] };
+  let peer = await open('user');
+  const stateAfterRestart = async () => {
+    await peer.close();
+    peer = await open('user');
+    return (await peer.status(films)).state;
+  };
+  for (const sha1 of [films, songs]) await peer.get(sha1, { preview: true });
+  assert.equal(await stateAfterRestart(), 'metadata');
+  await peer.pause(films);
+  assert.equal(await stateAfterRestart(), 'paused');
+  await peer.resume(films);
+  await peer.get(films, { ...withSeeder, preview: true });
+  await waitFor('the list', async () => (await peer.status(films)).awaitsChoice);
+  await peer.pause(films);
+  assert.equal(await stateAfterRestart(), 'paused');
+  assert.equal((await peer.status(films)).awaitsChoice, true);
+  assert.ok(!existsSync(join(folder, 'to/films')));
+
+  await peer.resume(films);
+  for (const sha1 of [films, songs]) await (await peer.get(sha1, withSeeder)).completed();
+  assert.equal((await peer.status(films)).awaitsChoice, undefined);
 });
 
 test('lists folders for downloads, but no hidden ones and none elsewhere', async (t) => {

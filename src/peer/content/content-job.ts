@@ -2,11 +2,13 @@
 // stores that.
 
 import { formatMagnet, type LinkUrls } from '../../bittorrent/magnet.ts';
-import type { PeerContentOptions } from './content-options.ts';
+import type { PeerContentOptions, PreviewMode } from './content-options.ts';
 import type { PeerContent } from './peer-content.ts';
 
 export interface ContentJob {
   readonly isPaused: boolean;
+  /** Only until the user has chosen its files. */
+  readonly preview?: PreviewMode | undefined;
   /** The key that the user has named for an unfinished download. */
   readonly publisher?: string | undefined;
   /** A paused content of `send` may have nothing but this job, until its sender offers it again. */
@@ -35,7 +37,7 @@ export interface ContentOwner {
 
 /** Returns undefined if the database has all there is to know. */
 export function jobOf(content: PeerContent): ContentJob | undefined {
-  const { infoHash, name, tiers, folder, saveAs, offered, isPausedByHand: isPaused } = content;
+  const { infoHash, name, tiers, folder, saveAs, offered, isPausedByHand: isPaused, previewMode: preview } = content;
   const publisher = content.state === 'seeding' ? undefined : content.versions.namedKey;
   if (isPaused && content.sent) return { isPaused, publisher, isSent: true };
   const {
@@ -47,9 +49,9 @@ export function jobOf(content: PeerContent): ContentJob | undefined {
   if (update) return { isPaused, publisher, update };
   // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
   if (content.download || content.sent || content.isStaged || metainfo)
-    return isPaused || publisher !== undefined ? { isPaused, publisher } : undefined;
+    return isPaused || publisher !== undefined ? { isPaused, preview, publisher } : undefined;
   const magnet = formatMagnet({ infoHash, trackers: tiers.flat(), peers: [], ...(name !== undefined && { name }) });
-  return { isPaused, publisher, link: { magnet, folder, saveAs, offered, webSeeds, torrentUrls } };
+  return { isPaused, preview, publisher, link: { magnet, folder, saveAs, offered, webSeeds, torrentUrls } };
 }
 
 const NOTHING_PENDING: Partial<PeerContentOptions> = {};

@@ -93,7 +93,6 @@ export class ContentList {
   async restore(resume: () => Promise<void>): Promise<void> {
     const savedJobs = this.#owner!.contentJobs();
     const stored = await this.#manager.storage.contents();
-    const isPaused = (sha1: string) => savedJobs.get(sha1)?.isPaused === true;
     // A link may have been saved before its metadata arrived. It then comes second, and changes nothing.
     const all: Iterable<PeerContentOptions> = [
       ...stored.map(optionsOf),
@@ -107,8 +106,9 @@ export class ContentList {
       for (const options of all) {
         if (++count % ANNOUNCED_TOGETHER === 0) announcedAfter = announcedAfter.then(pause);
         const sha1 = formatInfoHash(options.infoHash);
-        const resumed = { ...options, announcedAfter, publisher: savedJobs.get(sha1)?.publisher };
-        await this.#manager.enter(resumed, this.#sources, isPaused(sha1) ? 'paused' : 'run', 'pause');
+        const { publisher, preview, isPaused } = savedJobs.get(sha1) ?? {};
+        const resumed = { ...options, announcedAfter, publisher };
+        await this.#manager.enter(resumed, this.#sources, preview ?? (isPaused ? 'paused' : 'run'), 'pause');
         this.tell(sha1);
       }
     };
@@ -159,6 +159,10 @@ export class ContentList {
       onFailure,
     );
     content.retryManifest();
+    if (start === 'run' && content.isPreview && !content.hasTorrent) {
+      content.endPreview();
+      await this.resume(sha1);
+    }
     return content;
   }
 

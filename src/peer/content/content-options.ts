@@ -8,8 +8,9 @@ import type { DownloadChoices } from '../swarm/download-options.ts';
 import type { VersionOptions } from '../swarm/versions/content-version.ts';
 import type { OfferedAs } from './offered-as.ts';
 
-/** How to start a content. */
-export type StartMode = 'run' | 'paused' | 'preview';
+/** How to start a content. A preview gets only the list of files, and then waits for the user's choice. */
+export type StartMode = 'run' | 'paused' | PreviewMode;
+export type PreviewMode = 'preview' | 'paused preview';
 
 /** What the Download Manager needs to open the files of a content. */
 export interface AddOptions {

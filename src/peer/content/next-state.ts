@@ -24,7 +24,8 @@ export function stopOf(desired: DesiredState, { hasTorrent, download }: ContentF
   if (obstacle?.name === 'failed') return { to: obstacle, because: obstacle.problem.message };
   if (obstacle) return { to: obstacle, because: 'all its files were moved or deleted' };
   // A paused content opens its files, so that the user sees them. A preview also searches for them.
-  const isPaused = download ? mode !== 'run' && !desired.wantsCheck : mode === 'paused' && !hasTorrent;
+  const searches = mode === 'run' || mode === 'preview';
+  const isPaused = download ? mode !== 'run' && !desired.wantsCheck : !searches && !hasTorrent;
   if (isPaused) return { to: { name: 'paused' }, because: 'the user wants it so' };
   return isHeldByUpdate(desired, download) ? { to: REPLACED, because: 'an update replaces it' } : undefined;
 }

@@ -29,7 +29,7 @@ import type { TorrentUrls } from '../swarm/web/torrent-urls.ts';
 import type { WebSeedProblem } from '../swarm/web/web-seed.ts';
 import { ContentAnnounces, type PeerSources } from './content-announces.ts';
 import { ContentLoop, type LoopedContent } from './content-loop.ts';
-import type { AddOptions, PeerContentOptions, StartMode } from './content-options.ts';
+import type { AddOptions, PeerContentOptions, PreviewMode, StartMode } from './content-options.ts';
 import { type ContentState, isStopped, type OpenFile, openFileOf, problemOf, shownState } from './content-state.ts';
 import { isHeldByUpdate, stopOf } from './next-state.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
@@ -117,7 +117,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (shown !== 'metadata') return shown;
     // A paused content opens its files too. A preview pauses once the metadata is known.
     const isKnown = (this.#download ?? this.#options.metainfo) !== undefined;
-    if (this.isPausedByHand && (isKnown || !this.isPreview)) return 'paused';
+    if (this.isPausedByHand && (isKnown || this.previewMode !== 'preview')) return 'paused';
     return this.#download ? 'checking' : 'metadata';
   }
 
@@ -193,7 +193,12 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
 
   /** Whether the user has yet to look at its files and decide. */
   get isPreview(): boolean {
-    return this.#loop.desired.mode === 'preview';
+    return this.previewMode !== undefined;
+  }
+
+  get previewMode(): PreviewMode | undefined {
+    const { mode } = this.#loop.desired;
+    return mode === 'preview' || mode === 'paused preview' ? mode : undefined;
   }
 
   /** When it was added, Unix time in milliseconds; undefined if that is not recorded. */
@@ -359,18 +364,27 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   }
 
   pause(): void {
-    this.#loop.desired.mode = 'paused';
+    this.#loop.desired.mode = this.isPreview ? 'paused preview' : 'paused';
     this.#loop.desired.wantsCheck = false;
     this.#loop.update();
   }
 
-  /** Also tries again after a problem. @param overwrite allows replacing the user's files that are in the way */
+  /** Lets the next `resume` download all files of a preview, even if the user has not seen their list. */
+  endPreview(): void {
+    if (!this.isPreview) return;
+    // Their list was too long only for the preview.
+    if (this.search?.isSaidTooLong) this.candidates.retryAll();
+    this.#loop.desired.mode = 'paused';
+  }
+
+  /**
+   * Also tries again after a problem. A preview without its list of files stays a preview.
+   * @param overwrite allows replacing the user's files that are in the way
+   */
   async resume(overwrite = false): Promise<void> {
     const loop = this.#loop;
     const isRunning = !isStopped(loop.state) && !this.isOpening;
-    // Their list was too long only for the preview.
-    if (this.isPreview && this.search?.isSaidTooLong) this.candidates.retryAll();
-    loop.desired.mode = 'run';
+    loop.desired.mode = this.isPreview && !this.hasTorrent ? 'preview' : 'run';
     loop.desired.obstacle = undefined;
     if (overwrite) this.#download?.files.allowOverwriting();
     await loop.reach(() => isRunning || loop.isResting);

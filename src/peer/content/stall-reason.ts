@@ -88,7 +88,8 @@ function connectedReason(content: StalledContent): StallReason | undefined {
     if (content.isPreview && search?.isSaidTooLong) {
       return {
         code: 'NO_METADATA',
-        message: 'its list of files is too long for a preview; pause and resume it to download everything',
+        message:
+          'its list of files is too long for a preview; to download everything, add it again without choosing files',
       };
     }
     if (!search?.connectedPeers) return undefined;

@@ -67,6 +67,7 @@ export function contentStatus(
     state,
     reason: reason ?? null,
     reasonCode: reasonCode ?? null,
+    ...(content.isPreview && content.hasTorrent && { awaitsChoice: true }),
     ...(content.stall && { stall: content.stall }),
     isPrivate,
     ...(sharedPath !== undefined && { isShared: true }),

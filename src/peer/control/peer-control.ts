@@ -138,6 +138,8 @@ export interface ContentStatus {
    * to have. Another `get` of it tries again.
    */
   readonly isManifestMissing?: boolean | undefined;
+  /** True if a preview has its list of files. `resume` then downloads the chosen ones. */
+  readonly awaitsChoice?: boolean | undefined;
   /**
    * What the copy lacks even with all its bytes: files that changed while they were sent, and whatever this disk could
    * not take. For a content that is shared here, what all its copies lack. Missing if it lacks nothing.

@@ -94,8 +94,10 @@ async function start(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys): Pr
 
     const content = await peer.contents.download(wanted, trusted);
     // Other previews wait for the user to choose files. This one would never show any.
-    if (content.isPreview && !content.hasTorrent && content.search?.isSaidTooLong)
+    if (content.isPreview && !content.hasTorrent && content.search?.isSaidTooLong) {
+      content.endPreview();
       await peer.contents.resume(content.sha1);
+    }
     return { ...destination, content };
   }
   const remark = await discard(peer, destination.obsolete);

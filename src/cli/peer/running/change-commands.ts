@@ -137,7 +137,7 @@ async function changeEach(
       ? (await finishedContents(peer, contents)).map(onlyContent)
       : all
         ? presentVersions(contents)
-            .filter((each) => !isLeft(each))
+            .filter((each) => !isLeft(each) && !each.awaitsChoice)
             .map(onlyContent)
         : chosenEntries(contents, others, awaited);
     if (finished && chosen.length === 0 && !json) printError('Nothing is finished, so nothing was removed.');

@@ -9,6 +9,7 @@ import { ProgressBar } from '../../components/progress-bar.tsx';
 import { Name, RelativeTime } from '../../components/text.tsx';
 import { formatRate } from '../../formatting/bytes.ts';
 import { formatPercent, formatPlural } from '../../formatting/numbers.ts';
+import { navigate } from '../../routing/router.ts';
 import { countText } from '../deliveries/delivery-words.ts';
 import { versionText } from '../following/following-words.ts';
 import { WhoHasIt } from '../machines/who-has-it.tsx';
@@ -201,7 +202,13 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
         </Badge>
       </td>
       <td class="cell-actions">
-        {isPaused ? (
+        {view.awaitsChoice ? (
+          <IconButton
+            icon="contents"
+            label={`Choose the files of ${called}`}
+            onClick={() => navigate(`/downloads/${view.id}`)}
+          />
+        ) : isPaused ? (
           <IconButton
             icon="play"
             label={`Resume ${called}`}

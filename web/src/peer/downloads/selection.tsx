@@ -23,7 +23,8 @@ export function SelectionBar({ contents }: { contents: readonly ReadonlySignal<P
   const [removed, setRemoved] = useState<readonly PeerContentView[]>([]);
   const chosen = contents.filter((content) => selected.value.has(content.peek().id));
   const each = async (act: (id: string) => Promise<void>) => {
-    for (const content of chosen) await act(content.peek().id);
+    // Only its own page starts a download whose files the user wants to choose.
+    for (const content of chosen) if (!content.peek().awaitsChoice) await act(content.peek().id);
   };
   return (
     <>

@@ -62,9 +62,9 @@ test('a tracker in a network with only IPv6 starts, and is found through a firew
   await place.gets('big.iso', '--no-local-discovery');
 });
 
-test('a share that uses a tracker on loopback moves to the tracker of the network', { skip }, async (t) => {
+test('a share that uses a tracker on loopback tells nothing to the tracker of the network', { skip }, async (t) => {
   const place = await openMachines(t);
-  await place.tracker('a');
+  const own = await place.tracker('a');
   const { process } = await place.share();
   const lists = async (on: string, tracker: string) => {
     return (await place.run(on, 'contents', '--tracker', tracker).ended()).stdout.includes('big.iso');
@@ -72,8 +72,9 @@ test('a share that uses a tracker on loopback moves to the tracker of the networ
   await waitFor('its own tracker to list it', () => lists('a', '127.0.0.1'));
   const { address } = place.lan.host('c');
   await place.tracker('c', '--host', address);
-  assert.equal((await said(process, 'cluster-adopted')).tracker, `${address}:6969`);
-  await place.trackerLists(address);
+  own.kill('SIGKILL');
+  assert.match(String((await said(process, 'cluster-ignored')).message), /start again with --tracker/);
+  assert.equal(await lists('b', address), false);
 });
 
 test('contents says when the tracker no longer answers, and still lists the neighbours', { skip }, async (t) => {

@@ -58,7 +58,7 @@ describe('two clusters on one port', { concurrency: 2 }, () => {
       assert.deepEqual([code, stdout], [1, ''], stderr);
       assert.match(stderr, /no tracker answers/);
     }
-    assert.match(byName.stderr, /give --cluster theirs/);
+    assert.match(byName.stderr, /start again with --cluster theirs/);
     for (const { stderr } of byGroup)
       assert.ok(stderr.includes(`--group ${formatGroup(theirs.network.group)}`), stderr);
     const { stdout } = await run('status', '--json', ...asking(theirs.network), '--cluster', 'theirs');

@@ -9,8 +9,8 @@ import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { HurriedClock } from '../testing/hurried-clock.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import { IDENTITY_TRIES } from './cluster-identity.ts';
+import { OUTAGE_MS } from './cluster-link.ts';
 import type { ClusterLookup } from './cluster-sockets.ts';
-import { STRANGER_AFTER_MS } from './own-cluster.ts';
 import { openLink } from './testing/open-link.ts';
 import { openTestCluster } from './testing/test-cluster.ts';
 
@@ -71,7 +71,7 @@ async function searchBusyCluster(t: TestContext, lookup: Partial<ClusterLookup>)
   });
   t.after(() => link.close());
   link.locate(t.signal).catch((error) => assert.equal(error.code, 'STOPPED'));
-  clock.aheadMs = STRANGER_AFTER_MS;
+  clock.aheadMs = OUTAGE_MS;
 
   /** Lets the next requests time out, each after the cluster has received it. */
   async function timeOut(requests: number): Promise<void> {

@@ -70,7 +70,7 @@ export class ClusterLink {
   #searching: Promise<void> | undefined;
   #renewing: Promise<void> | undefined;
   /**
-   * Owns the search for a better cluster, which runs while the peer uses another one than its own, or one on loopback.
+   * Owns the search for the peer's own cluster, which runs while the peer uses another one, or an address on loopback.
    */
   #returning: Scope | undefined;
   /** Why the current search has not taken a tracker that answered. */
@@ -325,24 +325,22 @@ export class ClusterLink {
 
   /** Searches for the peer's own cluster while it uses another one. */
   async #returnFrom({ endpoint: except }: Candidate, scope: Scope): Promise<void> {
-    const accepts = (each: Candidate) => this.#own.isOwn(each.identity) && this.#own.objection(each, 0) === undefined;
-    const found = await this.#finder.find({ scope, accepts, except });
+    const found = await this.#finder.find({ scope, accepts: (each) => this.#isOwn(each), except });
     if (!scope.isClosed) this.#use(found);
   }
 
-  /**
-   * Searches for a cluster that other machines reach too. It becomes the peer's own, as it would for a peer that starts
-   * now.
-   */
+  /** Searches for an address of the peer's own cluster in the network, because others get the address that a tracker sees. */
   async #leaveLoopback({ endpoint: except }: Candidate, scope: Scope): Promise<void> {
     const accepts = (each: Candidate, isPending: boolean) =>
-      !isPending && !isLoopback(each.endpoint.host) && this.#own.mayMoveTo(each);
+      !isPending && !isLoopback(each.endpoint.host) && this.#isOwn(each);
     const found = await this.#finder.find({ scope, accepts, except, isFirst: true });
     if (scope.isClosed) return;
-    const change = this.#own.moveTo(found);
     this.#use(found);
     this.#outages++;
-    if (change) this.#onEvent(change);
+  }
+
+  #isOwn(candidate: Candidate): boolean {
+    return this.#own.isOwn(candidate.identity) && this.#own.objection(candidate, 0) === undefined;
   }
 
   #searchForBetter(search: (scope: Scope) => Promise<void>): void {

@@ -12,7 +12,7 @@ import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { HurriedClock } from '../testing/hurried-clock.ts';
 import type { LinkEvent } from './cluster-link.ts';
 import type { ClusterLookup } from './cluster-sockets.ts';
-import { STRANGER_AFTER_MS } from './own-cluster.ts';
+import { NAMESAKE_AFTER_MS } from './own-cluster.ts';
 import { openLink } from './testing/open-link.ts';
 import { openTestCluster, type TestCluster } from './testing/test-cluster.ts';
 
@@ -43,7 +43,7 @@ describe('clusters on one port', { concurrency: true }, () => {
         const { group } = testNetwork();
         const ours = await openTestCluster(t, { name: 'ours', group, says });
         const memory = memoryOf();
-        const peer = await openPeer(t, { group, isChosen: true, memory });
+        const peer = await openPeer(t, { group, memory });
         await peer.announce();
         const theirs = await openTestCluster(t, { name: 'theirs', group, way, says });
         if (way === 'memory') memory.trackers.push(theirs.endpoint);
@@ -90,25 +90,23 @@ describe('clusters on one port', { concurrency: true }, () => {
     assert.deepEqual(theirs.udp.heard, []);
   });
 
-  for (const name of ['theirs', 'ours']) {
-    test(`a peer whose user chose nothing adopts another cluster called ${name}, says so, and returns`, async (t) => {
-      const { group } = testNetwork();
-      const ours = await openTestCluster(t, { name: 'ours', group });
-      const peer = await openPeer(t, { group });
-      await peer.announce();
-      const theirs = await openTestCluster(t, { name, group });
-      ours.isSilent = true;
-      assert.deepEqual(await peer.announce(), theirs.endpoint);
-      assert.match(String(peer.link.notice), /cluster "ours" does not answer, so it uses/);
-      const { outages } = peer.link;
-      ours.isSilent = false;
-      await waitFor('the return', () => peer.news().includes('cluster returned ours'));
-      assert.ok(peer.link.outages > outages, 'everything must be announced again');
-      assert.deepEqual(await peer.announce(), ours.endpoint);
-      const moves = peer.news().filter((each) => !each.includes('ignored'));
-      assert.deepEqual([moves, peer.link.notice], [[`cluster adopted ${name}`, 'cluster returned ours'], undefined]);
-    });
-  }
+  test('a peer adopts a new cluster of the same name, says so, and returns', async (t) => {
+    const { group } = testNetwork();
+    const ours = await openTestCluster(t, { name: 'ours', group });
+    const peer = await openPeer(t, { group });
+    await peer.announce();
+    const theirs = await openTestCluster(t, { name: 'ours', group });
+    ours.isSilent = true;
+    assert.deepEqual(await peer.announce(), theirs.endpoint);
+    assert.match(String(peer.link.notice), /cluster "ours" does not answer, so it uses/);
+    const { outages } = peer.link;
+    ours.isSilent = false;
+    await waitFor('the return', () => peer.news().includes('cluster returned ours'));
+    assert.ok(peer.link.outages > outages, 'everything must be announced again');
+    assert.deepEqual(await peer.announce(), ours.endpoint);
+    const moves = peer.news().filter((each) => !each.includes('ignored'));
+    assert.deepEqual([moves, peer.link.notice], [['cluster adopted ours', 'cluster returned ours'], undefined]);
+  });
 
   test('a peer tells nothing to another cluster that takes the address that its user named', async (t) => {
     const { group } = testNetwork();
@@ -146,7 +144,7 @@ async function judgedAfterLong(cluster: TestCluster): Promise<void> {
   const isTaken = () => cluster.told.length > 0;
   await waitFor('a question', () => cluster.questions > 0 || isTaken());
   const since = FAST_CLOCK.now();
-  await waitFor('time to pass', () => FAST_CLOCK.now() - since > STRANGER_AFTER_MS);
+  await waitFor('time to pass', () => FAST_CLOCK.now() - since > NAMESAKE_AFTER_MS);
   // It asks again only after it has judged the answer.
   const before = cluster.questions;
   await waitFor('two more questions', () => cluster.questions > before + 1 || isTaken());

@@ -34,16 +34,10 @@ export interface ClusterLookup {
   readonly groupAloneMs?: number | undefined;
   /** The name of the only cluster to use. */
   readonly name?: string | undefined;
-  /**
-   * True if the user chose the group or the interfaces. Like `name` and `instances`, this rules out a move to a cluster
-   * of another name.
-   */
+  /** True if the user chose the group or the interfaces. A tracker must then show that it is in the group. */
   readonly isChosen?: boolean | undefined;
   readonly lastCluster?: LastCluster | undefined;
-  /**
-   * Leaves a cluster that only this machine can reach as soon as the network has one, unless the user chose the
-   * cluster.
-   */
+  /** Leaves an address on loopback as soon as the same cluster answers in the network, unless the user chose the place. */
   readonly prefersNetwork?: boolean | undefined;
   /** Lets the peers of a crowd take turns in looking for a first tracker. */
   readonly lookout?: Lookout | undefined;

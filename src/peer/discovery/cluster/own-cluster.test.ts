@@ -8,7 +8,7 @@ import { TrackerFile } from '../trackers/tracker-memory.ts';
 import { ClusterFile } from './cluster-file.ts';
 import type { ClusterIdentity } from './cluster-identity.ts';
 import type { ClusterLookup } from './cluster-sockets.ts';
-import { NAMESAKE_AFTER_MS, OwnCluster, REPLACED_AFTER_MS, STRANGER_AFTER_MS } from './own-cluster.ts';
+import { NAMESAKE_AFTER_MS, OwnCluster, REPLACED_AFTER_MS } from './own-cluster.ts';
 
 const clock = new TestClock();
 const group = { host: '239.1.1.1', port: 1 };
@@ -21,40 +21,50 @@ const answerOf = (identity: ClusterIdentity) => ({ endpoint, identity, isInGroup
 
 /** Returns after how much silence the peer takes this cluster. */
 function takenAfter(own: OwnCluster, identity: ClusterIdentity): number {
-  const times = [0, NAMESAKE_AFTER_MS - 1, NAMESAKE_AFTER_MS, STRANGER_AFTER_MS - 1, STRANGER_AFTER_MS, 1e12];
+  const times = [0, NAMESAKE_AFTER_MS - 1, NAMESAKE_AFTER_MS, 1e12];
   return times.find((silentMs) => own.objection(answerOf(identity), silentMs) === undefined) ?? NEVER;
 }
 
-test('takes another cluster only after a while, and one of another name only if the user chose none', () => {
-  const choices: [choice: Partial<ClusterLookup>, strangerAfterMs: number][] = [
-    [{}, STRANGER_AFTER_MS],
-    [{ isChosen: true }, NEVER],
-    [{ name: 'ours' }, NEVER],
-    [{ instances: [endpoint] }, NEVER],
-  ];
-  for (const [choice, strangerAfterMs] of choices) {
+test('takes a cluster of the same name after a while, and never one of another name', () => {
+  const choices: Partial<ClusterLookup>[] = [{}, { isChosen: true }, { name: 'ours' }, { instances: [endpoint] }];
+  for (const choice of choices) {
     const own = new OwnCluster({ group, ...choice }, clock);
     assert.equal(own.use(answerOf(OURS)), undefined);
     const withoutId = { ...OURS, id: undefined };
     const elsewhere = { ...STRANGER, group: '239.1.1.2:1' };
     assert.deepEqual(
       [OURS, withoutId, NAMESAKE, STRANGER, {}, elsewhere].map((identity) => takenAfter(own, identity)),
-      [0, 0, NAMESAKE_AFTER_MS, strangerAfterMs, strangerAfterMs, NEVER],
+      [0, 0, NAMESAKE_AFTER_MS, NEVER, NEVER, NEVER],
       JSON.stringify(choice),
     );
   }
 });
 
-test('a cluster of the same name replaces the own one after an hour; one of another name never does', () => {
-  for (const other of [NAMESAKE, STRANGER]) {
-    const own = new OwnCluster({ group }, clock);
-    own.use(answerOf(OURS));
-    assert.equal(own.use(answerOf(other))?.type, 'cluster adopted');
-    // The next master of the adopted cluster is no news.
-    assert.deepEqual([takenAfter(own, { ...other }), own.use(answerOf({ ...other }))], [0, undefined]);
-    clock.tick(REPLACED_AFTER_MS);
-    assert.deepEqual([own.adoption === undefined, own.isOwn(other)], [other === NAMESAKE, other === NAMESAKE]);
-  }
+test('a cluster of the same name replaces the own one after an hour', () => {
+  const own = new OwnCluster({ group }, clock);
+  own.use(answerOf(OURS));
+  assert.equal(own.use(answerOf(NAMESAKE))?.type, 'cluster adopted');
+  // The next master of the adopted cluster is no news.
+  assert.deepEqual([takenAfter(own, { ...NAMESAKE }), own.use(answerOf({ ...NAMESAKE }))], [0, undefined]);
+  clock.tick(REPLACED_AFTER_MS);
+  assert.deepEqual([own.adoption, own.isOwn(NAMESAKE)], [undefined, true]);
+});
+
+test('does not leave a cluster on loopback for one of the same name in the network', () => {
+  const own = new OwnCluster({ group }, clock);
+  const here = { host: '127.0.0.1', port: 6969 };
+  own.use({ ...answerOf(OURS), endpoint: here });
+  assert.match(String(own.objection(answerOf(NAMESAKE), 1e12)), /start again with --tracker 192\.0\.2\.1:6969$/);
+  assert.equal(own.objection({ ...answerOf(NAMESAKE), endpoint: here }, NAMESAKE_AFTER_MS), undefined);
+  assert.equal(takenAfter(own, OURS), 0);
+});
+
+test('leaves a cluster that never said its name only for one at the same address', () => {
+  const own = new OwnCluster({ group }, clock);
+  own.use(answerOf({}));
+  assert.equal(takenAfter(own, OURS), NAMESAKE_AFTER_MS);
+  const elsewhere = { ...answerOf(STRANGER), endpoint: { ...endpoint, host: '192.0.2.2' } };
+  assert.match(String(own.objection(elsewhere, 1e12)), /start again with --cluster theirs$/);
 });
 
 test('remembers its own cluster for the next start in the same group, until the user names another', () => {
@@ -65,8 +75,7 @@ test('remembers its own cluster for the next start in the same group, until the 
   const first = start();
   assert.equal(first.identity, undefined);
   first.use(answerOf(OURS));
-  first.use(answerOf(STRANGER));
-  assert.deepEqual([takenAfter(start(), OURS), takenAfter(start(), STRANGER)], [0, STRANGER_AFTER_MS]);
+  assert.deepEqual([takenAfter(start(), OURS), takenAfter(start(), STRANGER)], [0, NEVER]);
   assert.equal(new ClusterFile(path, { ...group, port: 2 }).name, undefined);
   start({ name: 'theirs' }).use(answerOf(STRANGER));
   assert.equal(takenAfter(start(), STRANGER), 0);

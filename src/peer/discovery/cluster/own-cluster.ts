@@ -1,4 +1,5 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { isLoopback } from '../../../net/address.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { ClusterIdentity } from './cluster-identity.ts';
 import type { ClusterLookup } from './cluster-sockets.ts';
@@ -8,11 +9,6 @@ import type { ClusterLookup } from './cluster-sockets.ts';
  * one.
  */
 export const NAMESAKE_AFTER_MS = 5_000;
-/**
- * After this much silence, a peer whose user chose no cluster takes one of another name. A restart of its own takes
- * less.
- */
-export const STRANGER_AFTER_MS = 20_000;
 /** After this long with another cluster of the same name, that one has replaced the peer's own. */
 export const REPLACED_AFTER_MS = 60 * 60_000;
 
@@ -27,7 +23,7 @@ export interface Responder {
 /** News about which cluster the peer uses. */
 export interface ClusterEvent {
   /**
-   * `adopted`: it uses another cluster than its own. `returned`: it uses its own again. `ignored`: it does not use one
+   * `adopted`: it uses a new cluster of the same name. `returned`: it uses its own again. `ignored`: it does not use one
    * that answers.
    */
   readonly type: 'cluster adopted' | 'cluster returned' | 'cluster ignored';
@@ -39,13 +35,15 @@ export interface ClusterEvent {
 }
 
 /**
- * Knows which cluster is the peer's own: the one that the user named, or else the first that it used. Decides about all
- * others.
+ * Knows which cluster is the peer's own: the one that the user named, or else the first that it used. It leaves that cluster
+ * only for a restored one, because every other cluster has another audience.
  */
 export class OwnCluster {
   readonly #lookup: ClusterLookup;
   readonly #clock: Clock;
   #own: ClusterIdentity | undefined;
+  /** The address at which its own cluster answered last. */
+  #lastHost: string | undefined;
   #adopted: { readonly identity: ClusterIdentity; readonly sinceMs: number; readonly message: string } | undefined;
 
   constructor(lookup: ClusterLookup, clock: Clock) {
@@ -62,43 +60,27 @@ export class OwnCluster {
 
   /** Tells the user that the peer uses another cluster than its own; undefined if it does not. */
   get adoption(): string | undefined {
-    const own = this.#own;
     const adopted = this.#adopted;
-    const isOld = adopted !== undefined && this.#clock.now() - adopted.sinceMs >= REPLACED_AFTER_MS;
-    if (own && isOld && kinship(own, adopted.identity) === 'namesake') this.#settle(adopted.identity);
+    if (adopted && this.#clock.now() - adopted.sinceMs >= REPLACED_AFTER_MS) this.#settle(adopted.identity);
     return this.#adopted?.message;
   }
 
-  /** Whether to look for the network's cluster while only one on loopback answers. */
+  /** Whether to look for an address of its cluster in the network, while it uses one on loopback. */
   get prefersNetwork(): boolean {
     const { prefersNetwork = false, isChosen, instances, name } = this.#lookup;
     return prefersNetwork && !isChosen && instances === undefined && name === undefined;
   }
 
-  /** Returns whether a peer without a cluster would take this tracker. */
-  mayMoveTo(responder: Responder): boolean {
-    const newcomer = new OwnCluster({ ...this.#lookup, lastCluster: undefined }, this.#clock);
-    return newcomer.objection(responder, 0) === undefined;
-  }
-
-  /** Makes the cluster of this tracker the peer's own. Returns the news, unless it was so already. */
-  moveTo({ endpoint: tracker, identity }: Responder): ClusterEvent | undefined {
-    if (this.isOwn(identity)) return undefined;
-    this.#own = undefined;
-    this.#settle(identity);
-    const message = `only this machine reaches its own tracker, so this peer now uses ${called(identity)} at ${formatEndpoint(tracker)}, which the network reaches`;
-    return { type: 'cluster adopted', tracker, cluster: identity.name ?? null, message };
-  }
-
   isOwn(identity: ClusterIdentity): boolean {
-    return this.#own === undefined || kinship(this.#own, identity) === 'same';
+    return this.#own === undefined || isSame(this.#own, identity);
   }
 
   /**
    * Returns why the peer must tell this tracker nothing; undefined if it may use it.
    * @param silentMs how long the peer has been without a tracker
    */
-  objection({ endpoint, identity, isInGroup }: Responder, silentMs: number): string | undefined {
+  objection(responder: Responder, silentMs: number): string | undefined {
+    const { endpoint, identity, isInGroup } = responder;
     const { group, instances, isChosen = false, name } = this.#lookup;
     const own = this.#own;
     if (identity === own) return undefined;
@@ -112,18 +94,16 @@ export class OwnCluster {
         return `${tracker} does not say which group it belongs to; to use it, give --tracker ${formatEndpoint(endpoint)}`;
       }
     }
-    if (own === undefined || (this.#adopted && kinship(this.#adopted.identity, identity) === 'same')) return undefined;
-    const kin = kinship(own, identity);
-    if (kin === 'same') return undefined;
-    if (kin === 'namesake') {
+    if (own === undefined || isSame(own, identity)) return undefined;
+    if (this.#adopted && isSame(this.#adopted.identity, identity)) return undefined;
+    if (this.#mayBeRestored(own, responder)) {
       return silentMs >= NAMESAKE_AFTER_MS ? undefined : `${tracker} belongs to another cluster of the same name`;
     }
-    if (!isBound && silentMs >= STRANGER_AFTER_MS) return undefined;
-    const advice =
-      identity.name === undefined || instances !== undefined
-        ? `start again with --tracker ${formatEndpoint(endpoint)}`
-        : `give --cluster ${identity.name}`;
-    return `${tracker} belongs to ${called(identity)}, not to ${called(own)}; to use it, ${advice}`;
+    const isNamesake = identity.name === own.name;
+    const whose = isNamesake ? 'another cluster of the same name' : `${called(identity)}, not to ${called(own)}`;
+    const needsAddress = isNamesake || identity.name === undefined || instances !== undefined;
+    const option = needsAddress ? `--tracker ${formatEndpoint(endpoint)}` : `--cluster ${identity.name}`;
+    return `${tracker} belongs to ${whose}; to use it, start again with ${option}`;
   }
 
   /**
@@ -137,12 +117,12 @@ export class OwnCluster {
     const at = formatEndpoint(tracker);
     if (own === undefined || this.isOwn(identity)) {
       this.#settle(identity);
+      this.#lastHost = tracker.host;
       const message = `${called(identity)} answers again at ${at}, so this peer has returned to it`;
       return before && { type: 'cluster returned', tracker, cluster, message };
     }
-    if (before && kinship(before.identity, identity) === 'same') return undefined;
-    const other = identity.name === own.name ? 'another cluster of that name' : called(identity);
-    const message = `this peer's cluster${own.name === undefined ? '' : ` "${own.name}"`} does not answer, so it uses ${other} at ${at} and tells it what is here. It returns when its own answers again`;
+    if (before && isSame(before.identity, identity)) return undefined;
+    const message = `this peer's cluster${own.name === undefined ? '' : ` "${own.name}"`} does not answer, so it uses another cluster of that name at ${at} and tells it what is here. It returns when its own answers again`;
     this.#adopted = { identity, sinceMs: this.#clock.now(), message };
     return { type: 'cluster adopted', tracker, cluster, message };
   }
@@ -150,6 +130,16 @@ export class OwnCluster {
   /** Records what the peer's own cluster says about itself, if it had not said it before. */
   learn(identity: ClusterIdentity): void {
     if (this.#own?.name === undefined && this.#adopted === undefined) this.#settle(identity);
+  }
+
+  /** Returns whether another cluster than the peer's own may be a restored copy of it. */
+  #mayBeRestored(own: ClusterIdentity, { endpoint, identity }: Responder): boolean {
+    const lastHost = this.#lastHost;
+    // Its own cluster has never answered by HTTP, so only the address is known.
+    if (own.name === undefined) return endpoint.host === lastHost;
+    // Most clusters have the default name, and only this machine could read the one on loopback.
+    if (lastHost !== undefined && isLoopback(lastHost) && !isLoopback(endpoint.host)) return false;
+    return own.name === identity.name;
   }
 
   #wasNamed({ host, port }: PeerEndpoint): boolean {
@@ -167,11 +157,8 @@ export class OwnCluster {
 }
 
 /** Two clusters count as the same unless something shows that they differ, because the user may have given only a name. */
-function kinship(known: ClusterIdentity, found: ClusterIdentity): 'same' | 'namesake' | 'stranger' {
-  // The known cluster may have been unreachable by HTTP until now.
-  if (known.name === undefined && found.name !== undefined) return 'namesake';
-  if (known.name !== found.name) return 'stranger';
-  return known.id === undefined || found.id === undefined || known.id === found.id ? 'same' : 'namesake';
+function isSame(known: ClusterIdentity, found: ClusterIdentity): boolean {
+  return known.name === found.name && (known.id === undefined || found.id === undefined || known.id === found.id);
 }
 
 function called({ name }: ClusterIdentity): string {

@@ -13,7 +13,6 @@ import { readMetainfo } from '../store/local-metainfo.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { toStoreError } from '../store/storage-messages.ts';
-import { DAMAGED } from '../swarm/damage-check.ts';
 import { Entries } from './entries.ts';
 import { type Entry, type EntryParts, PlacedEntry } from './entry.ts';
 import { EntryRecords } from './entry-record.ts';
@@ -51,7 +50,6 @@ export class Paths {
     });
     this.#shares = parts.scope.child();
     parts.contents.setOwner(this.entries);
-    parts.contents.on((sha1) => this.#forgetIfDamaged(sha1));
     scope.defer(() => Promise.all(this.entries.all.map((entry) => entry.close())));
   }
 
@@ -262,14 +260,6 @@ export class Paths {
       };
       return await sharePath(typed, { own, createdBy: 'Swarmkeeper', ...options, signal }, peer);
     });
-  }
-
-  /** The next share must read a damaged source again. A watcher must not, or it would publish the damage unasked. */
-  #forgetIfDamaged(sha1: string): void {
-    const { scope, contents, hashes } = this.#parts;
-    const content = contents.get(sha1);
-    const path = content?.reasonCode === DAMAGED ? content.sharedPath : undefined;
-    if (hashes && path !== undefined && !this.isWatched(path)) scope.spawn(() => hashes.forget(path));
   }
 
   #placed(sha1: string): PlacedEntry | undefined {

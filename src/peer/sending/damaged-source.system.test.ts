@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
@@ -37,17 +37,20 @@ async function damagedSource(t: TestContext) {
   return { room, path, receiver, openSender, hasArrived };
 }
 
-test('sending a damaged file fails with its name, and the next attempt hashes it anew', async (t) => {
+test('sending a damaged file fails with its name, until the user has restored or touched it', async (t) => {
   const { path, openSender, hasArrived } = await damagedSource(t);
   const sender = await openSender();
-  const first = await sender.send(path, ['pc']);
-  await assert.rejects(first.completed(), { code: 'NOT_EVERYWHERE', message: /image\.bin is damaged/ });
+  for (const attempt of ['first', 'next']) {
+    const sent = await sender.send(path, ['pc']);
+    await assert.rejects(sent.completed(), { code: 'NOT_EVERYWHERE', message: /image\.bin is damaged/ }, attempt);
+  }
+  utimesSync(path, new Date(), new Date());
   const second = await sender.send(path, ['pc']);
   await second.completed();
   assert.ok(await hasArrived(second.sha1));
 });
 
-test('a shared file that proves damaged is named, and a restart trusts neither its rows nor its hashes', async (t) => {
+test('a shared file that proves damaged is named, and is not seeded after a restart', async (t) => {
   const { room, path, receiver, openSender, hasArrived } = await damagedSource(t);
   const sender = await openSender();
   const { sha1 } = await sender.share(path);
@@ -59,6 +62,7 @@ test('a shared file that proves damaged is named, and a restart trusts neither i
   const restarted = await openSender();
   await waitFor('the check', async () => (await restarted.status(sha1)).state !== 'checking');
   assert.notEqual((await restarted.status(sha1)).state, 'seeding');
+  utimesSync(path, new Date(), new Date());
   const again = await restarted.share(path);
   const peers = [{ host: HOST, port: restarted.port }];
   await (await receiver.get(again.sha1, { peers, folder: room.path('again') })).completed();

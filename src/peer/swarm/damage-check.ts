@@ -130,7 +130,7 @@ function damaged(info: TorrentInfo, piece: number, isShared: boolean): StoreErro
   if (suspects.length > MAX_NAMED) named.push(`one of the ${suspects.length - MAX_NAMED} files after these`);
   const problem = 'is damaged: its bytes have changed since they were hashed, although its size and times have not';
   const remedy = isShared
-    ? 'check the disk, and restore it from a backup'
+    ? 'check the disk, and restore it from a backup. If the file is right as it is, `touch` it'
     : 'check the disk (resuming repairs the file)';
   return new StoreError({ code: DAMAGED, message: `${named.join(' or ')} ${problem}; ${remedy}` });
 }

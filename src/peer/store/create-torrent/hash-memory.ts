@@ -1,6 +1,6 @@
 // Remembers the last torrent of each shared path, so that sharing it again reads only what has changed or moved. As for
 // a restarted peer, a file counts as unchanged while its state is the one that was recorded before it was hashed
-// (`FileState`).
+// (`FileState`). So damage by a failing disk is never hashed into a new version.
 
 import { hash } from 'node:crypto';
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
@@ -100,28 +100,6 @@ export class HashMemory {
       this.#held.set(file, { hashed, unsavedBytes: isDue ? 0 : unsavedBytes, timer });
     }
     if (isDue) await this.#write(path, file, hashed);
-  }
-
-  /**
-   * Makes the next torrent of a path hash all its files, because their bytes have changed while their states have not.
-   * Never rejects.
-   * @param path absolute
-   */
-  async forget(path: string): Promise<void> {
-    const files = USES.map((use) => this.#fileOf(path, use));
-    for (const file of files) {
-      this.#held.get(file)?.timer.cancel();
-      this.#held.delete(file);
-    }
-    try {
-      await this.#writes.run(async () => {
-        const { FORMER_ENDING } = await migrations();
-        const records = files.flatMap((file) => [file + ENDING, file + FORMER_ENDING]);
-        await Promise.all(records.map((record) => rm(record, { force: true })));
-      });
-    } catch (error) {
-      this.#scope.logger.warn(`cannot delete the stored hashes of ${path}: ${(error as Error).message}`);
-    }
   }
 
   /** Returns the folder for copies of the busy files of a watched path. It expires like the records. */

@@ -251,17 +251,6 @@ test('a file is not remembered if another change could still get the same time',
   assert.equal((await share()).known, '0000000');
 });
 
-test('a path that was forgotten is hashed again, whether or not it is watched', async (t) => {
-  const { path, records, scope, share } = stage(t);
-  await share();
-  const memory = new HashMemory(records, scope);
-  await makeTorrent(path, { scope, memory, isWatched: true });
-  assert.equal(readdirSync(records).length, 2);
-  void memory.forget(path);
-  assert.equal(await memory.recall(path, 'watched'), undefined);
-  assert.equal((await share()).known, '0000000');
-});
-
 test('a damaged record is ignored, and a folder that cannot be written does no harm', async (t) => {
   const { records, share } = stage(t);
   const first = await share();

@@ -151,10 +151,6 @@ async function laterVersion(
   const { version: known, versionDispute } = await peer.contents.versionOf(sha1);
   if (versionDispute && publisher === undefined) throw new UpdateError('OTHER_PUBLISHER', `${path}: ${versionDispute}`);
   const key = publisher ?? known?.key;
-  if (key === undefined) {
-    const unchecked = `${path} was not signed, so nothing shows that this version is from the same publisher; \`swarmkeeper get --previous\` undoes the update`;
-    return found && { wanted: found, warnings: foundSha1 === sha1 ? [] : [unchecked] };
-  }
   const have = known?.key === key ? known : undefined;
   // A machine with the same version may just have answered sooner than the publisher.
   const isLater = (version: Version) => (have ? succession(have, version) === 'newer' : version.key === key);

@@ -13,9 +13,11 @@ import {
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { Scope } from '../../../runtime/scope.ts';
 import { smallDisk } from '../../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
-import { readEntries } from '../../store/stage/testing/random-trees.ts';
+import { makeTorrent } from '../../store/create-torrent/make-torrent.ts';
+import { entriesOf, readEntries, writeEntries } from '../../store/stage/testing/random-trees.ts';
 import { brief, lessonUsers } from './testing/lesson-users.ts';
 
 const UPDATE = { update: true };
@@ -102,6 +104,21 @@ describe('updates of a peer', { concurrency: true }, () => {
     await (await command.get(two, { peers: [{ host: '127.0.0.1', port: teacher.peer.port }] })).completed();
     await assert.rejects(command.get(forged, { ...UPDATE, saveAs: 'lesson' }), { code: 'SHARED' });
     assert.deepEqual(student.entries(), teacher.entries());
+  });
+
+  test('a name does not update a download that nobody has signed, but an info hash does', async (t) => {
+    const machine = lessonUsers(t, true);
+    const [stranger, student] = await Promise.all([machine(), machine()]);
+    writeEntries(student.lesson, entriesOf({ 'task.txt': 'from another client' }));
+    const { metainfo } = await makeTorrent(student.lesson, { scope: Scope.root() });
+    await (await student.peer.get({ bytes: metainfo, called: 'lesson.torrent' })).completed();
+    const before = student.entries();
+    const other = await stranger.publish({ 'task.txt': 'something else' });
+    await student.peer.pause(student.listed()[0]);
+    await assert.rejects(student.get('lesson', stranger, UPDATE), { code: 'OTHER_PUBLISHER', message: RegExp(other) });
+    assert.deepEqual(student.entries(), before);
+    await student.get(other, stranger, { ...UPDATE, overwrite: true });
+    assert.equal(student.entries()['task.txt'], 'something else');
   });
 
   test('an update survives a restart of its peer, and removing it leaves the old version', async (t) => {

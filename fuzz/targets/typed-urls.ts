@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { typedDigest } from '../../src/peer/base/typed-digest.ts';
-import { hasSecrets } from '../../src/peer/base/web-url.ts';
 import { DigestList } from '../../src/peer/urls/digests/digest-list.ts';
 import { fileNameOf, namesIn, parseUrl } from '../../src/peer/urls/typed-url.ts';
 import { UrlError } from '../../src/peer/urls/url-error.ts';
@@ -36,7 +35,6 @@ export const typedUrls: Target = {
     const url = parseUrl(text);
     if (!/^https?:$/.test(url.protocol)) return;
     assert.doesNotMatch(fileNameOf(url), /^\.{0,2}$|[/\0]/);
-    if (!hasSecrets(url.href)) assert.match(url.search + url.password, /^[?&=a-z1]*$/i);
     assert.match(new DigestList(list, 'the list').digestOf(namesIn(url)), DIGEST);
   },
 };

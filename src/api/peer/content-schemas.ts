@@ -319,7 +319,8 @@ export const AddContentSchema = z.strictObject({
     description: 'For a URL: request headers, such as Authorization. They do not follow a redirect to another origin',
   }),
   share: z.boolean().optional().meta({
-    description: 'Share a file with neighbours although its request has headers, a password or a secret query',
+    description:
+      'For the URL of a file: ask neighbours for it, and serve it to them. Otherwise they learn nothing of it',
   }),
   preview: z
     .boolean()

@@ -49,14 +49,15 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     about: [
       'Download what somebody shares, then pass it on to others until Ctrl-C. Give a',
       'name that `swarmkeeper contents` lists, an info hash, a link, a torrent file or',
-      'a URL. Run the same command again to resume an interrupted download.',
+      'a URL. Run the same command again to resume an interrupted download. A file',
+      'from a URL is only fetched, unless you add --share.',
     ],
     examples: [
       ['get lesson', 'into the current folder'],
       ['get big.iso -o ~/isos --no-seed', 'into that folder, then exit'],
       ['get lesson --follow', 'also fetch each correction'],
       ["get photos --files '*.jpg'", 'only some files of a folder'],
-      ['get URL --sha256 DIGEST', 'one machine fetches it for all'],
+      ['get URL --sha256 DIGEST --share', 'one machine fetches it for all'],
     ],
     options: {
       '--output': 'Download folder (default: the current one)',
@@ -65,6 +66,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--update': 'Bring an earlier download to the newest version, once',
       '--files': 'Download only these files and subfolders',
       '--sha256': 'SHA-256 of a file, or a list such as SHA256SUMS',
+      '--share': 'Share the file from a URL with the network',
       '--name': 'Name for the file from a URL',
       '--timeout': 'Fail after this long without progress, such as 5m',
       '--background': 'Let your peer get it, so you can close the terminal',

@@ -589,12 +589,15 @@ export interface GetOptions {
   readonly publisher?: string | undefined;
   /**
    * For the URL of a file: its SHA-256, or the path or URL of a list such as `SHA256SUMS`. The file gets its name only
-   * with that digest. Machines that want the same digest fetch it only once.
+   * with that digest.
    */
   readonly sha256?: string | undefined;
   /** For a URL: request headers, such as `Authorization`. They do not follow a redirect to another origin. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Shares a file with neighbours although its request has headers, a password or a secret query. */
+  /**
+   * For the URL of a file: asks neighbours for it, and serves it to them, so that machines that want the same digest fetch
+   * it only once. By default, no other machine learns of it.
+   */
   readonly share?: boolean | undefined;
   /** Cancels the search for a name, or for the first source of a URL's file. */
   readonly signal?: AbortSignal | undefined;

@@ -1,7 +1,7 @@
 import { sep } from 'node:path';
-import { hasSecrets, isWebUrl, withoutSecrets } from '../base/web-url.ts';
+import { isWebUrl, withoutSecrets } from '../base/web-url.ts';
 
-export { hasSecrets, isWebUrl, withoutSecrets };
+export { isWebUrl, withoutSecrets };
 
 /** Returns whether `PeerControl.get` may treat the text as the path of a torrent file. */
 export function isTorrentPath(text: string): boolean {

@@ -21,6 +21,9 @@ import { untilBegun } from './until-begun.ts';
 
 type Request = LocalGetOptions & { readonly signal: AbortSignal };
 
+const WITHDRAWN =
+  'it is no longer shared, because files from URLs are now shared only on request; to share it, get the URL again with --share';
+
 export interface WebDownloadsOptions {
   readonly web?: Web | undefined;
   /** See `PeerOptions.remembers`. Default: false. */
@@ -211,6 +214,6 @@ function webStatusOf({ id, job, state, progress }: UrlDownload): WebStatus {
     step: isRunning ? progress.step : null,
     fetcher: (isRunning && progress.fetcher) || null,
     fromServer: progress.fromServer,
-    notes: [...progress.notes],
+    notes: [...(job.sharing === 'withdrawn' ? [WITHDRAWN] : []), ...progress.notes],
   };
 }

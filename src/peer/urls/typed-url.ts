@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto';
 import { unescape as decodeLeniently } from 'node:querystring';
 import { repairedName } from '../../bittorrent/repaired-paths.ts';
-import { hasSecrets, withoutSecrets } from '../base/web-url.ts';
+import { withoutSecrets } from '../base/web-url.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import { UrlError } from './url-error.ts';
@@ -55,11 +55,6 @@ export function checkedHeaders(headers: WebAddress['headers'] = {}): WebAddress[
     return [name, value.trim()];
   });
   return Object.fromEntries(entries);
-}
-
-/** Returns whether the request may carry a permission that the neighbours lack. */
-export function isPrivate({ url, headers }: WebAddress): boolean {
-  return hasSecrets(url) || Object.keys(headers).length > 0;
 }
 
 /** Tells one request from another without its secrets. Headers and the password do not count, because they expire. */

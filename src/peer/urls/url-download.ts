@@ -249,12 +249,11 @@ export class UrlDownload {
 
   /** The server may be away for hours, and `resume` must not wait for it. */
   #resumedSession(onRetry: () => void): ServerSession {
-    const { address, sha256, isUnattended } = this.#job.request!;
+    const { address, isUnattended } = this.#job.request!;
     const { web, slots } = this.#parts;
-    const options = { web, slots, progress: this.#progress, hasDigest: sha256 !== undefined, isUnattended };
+    const options = { web, slots, progress: this.#progress, isUnattended };
     const session = new ServerSession(address, { ...options, isUrgent: true, onRetry });
     session.retries.begun();
-    if (this.#job.route !== undefined) session.keepRoute(this.#job.route);
     return session;
   }
 

@@ -20,7 +20,7 @@ import { askForEither, askForFile } from './server/first-reply.ts';
 import { Reply } from './server/reply.ts';
 import { ServerSession, type SessionOptions } from './server/server-session.ts';
 import { mayShare, withdrawFile } from './shared-file.ts';
-import { checkedHeaders, fileNameOf, isPrivate, namesIn, parseUrl, type WebAddress } from './typed-url.ts';
+import { checkedHeaders, fileNameOf, namesIn, parseUrl, type WebAddress } from './typed-url.ts';
 import { UrlDownload, type UrlDownloadOwner } from './url-download.ts';
 import { UrlError } from './url-error.ts';
 import type { UrlJob, UrlParts, UrlPlace, UrlRequest } from './url-job.ts';
@@ -28,7 +28,7 @@ import { isWorkFolder } from './work-folder.ts';
 
 const ID_BYTES = 20;
 
-export interface AskOptions extends Omit<SessionOptions, 'web' | 'slots' | 'routes' | 'hasDigest'> {
+export interface AskOptions extends Omit<SessionOptions, 'web' | 'slots'> {
   readonly headers?: WebAddress['headers'] | undefined;
   /** A digest, or the path or URL of a list. With it, the URL is never taken for a torrent. */
   readonly sha256?: string | undefined;
@@ -52,7 +52,7 @@ export interface UrlAddOptions {
   /** An absolute path. */
   readonly folder: string;
   readonly saveAs?: string | undefined;
-  /** Shares it even if the request has credentials or a query. */
+  /** Asks neighbours for the file, and serves it to them. Otherwise no other machine learns of it. */
   readonly share?: boolean | undefined;
   readonly peers?: readonly PeerEndpoint[] | undefined;
   readonly overwrite?: boolean | undefined;
@@ -135,7 +135,7 @@ export class UrlDownloads {
     let reply: Reply | undefined;
     try {
       const asksFirst = options.paused || this.#wouldReplace(address, options.saveAs);
-      const asked = await askServer(address, { ...options, web, slots, routes: new Map(), asksFirst }, scope);
+      const asked = await askServer(address, { ...options, web, slots, asksFirst }, scope);
       if (!(asked instanceof Uint8Array)) reply = asked.reply;
       return asked;
     } finally {
@@ -153,14 +153,22 @@ export class UrlDownloads {
    */
   async add({ session, sha256, reply }: AskedFile, options: UrlAddOptions): Promise<UrlDownload> {
     const { folder, saveAs, peers = [], share, overwrite, paused: isPaused, isUnattended = false } = options;
-    const { address, route } = session;
+    const { address } = session;
     const { scope } = this.#parts;
     let added: UrlDownload | undefined;
     try {
       const name = usableName(folder, saveAs ?? fileNameOf(new URL(address.url)));
-      const request = { address, sha256, isShared: share === true || !isPrivate(address), peers, isUnattended };
+      const request = { address, sha256, isShared: share === true, peers, isUnattended };
       const addedMs = scope.clock.unixMs();
-      const job = { folder, name, shownUrl: shownUrl(address.url), addedMs, request, route, isPaused };
+      const job = {
+        folder,
+        name,
+        shownUrl: shownUrl(address.url),
+        addedMs,
+        request,
+        isPaused,
+        sharing: 'on request' as const,
+      };
       await this.#at(job)?.removal;
       const former = this.#toReplace(job, request, options.onReplaced);
       const download = former ?? this.#enterNew(job);
@@ -281,7 +289,7 @@ async function askServer(
 ): Promise<Uint8Array | AskedFile> {
   const { sha256: typed, saveAs, asksFirst } = options;
   const url = new URL(address.url);
-  const session = new ServerSession(address, { ...options, hasDigest: typed !== undefined });
+  const session = new ServerSession(address, options);
   if (typed !== undefined) {
     const sha256 =
       typedDigest(typed) ?? (await openList(typed, [address], options, scope)).digestOf(namesIn(url), saveAs);

@@ -1,6 +1,5 @@
 import { DowngradeError } from '../../net/http/http-error.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { hasSecretQuery } from '../base/web-url.ts';
 import { shownUrl, WebError } from '../swarm/web/web-error.ts';
 
 export type UrlErrorCode =
@@ -27,16 +26,13 @@ export class UrlError extends CodedError<UrlErrorCode> {
  */
 export function cannotFetch(url: URL, cause: unknown, advice = ''): unknown {
   if (!(cause instanceof WebError)) return cause;
-  const message = `cannot fetch ${shownUrl(url)}: ${cause.message}${adviceFor(url, cause) ?? advice}`;
+  const message = `cannot fetch ${shownUrl(url)}: ${cause.message}${adviceFor(cause) ?? advice}`;
   return new UrlError('CANNOT_FETCH', message, { cause });
 }
 
-function adviceFor(url: URL, { status, cause }: WebError): string | undefined {
-  if (cause instanceof DowngradeError) {
-    if (!hasSecretQuery(url.href)) return '; give --sha256, and the redirect is followed';
-    // The path of the redirect may have a secret too.
-    return `; the query may be secret, so get the file without it, or from ${cause.to.origin} itself`;
-  }
+function adviceFor({ status, cause }: WebError): string | undefined {
+  // The path of the redirect may have a secret.
+  if (cause instanceof DowngradeError) return `; if you accept that, get the file from ${cause.to.origin} itself`;
   if (status === 401 || status === 403) return '; check the URL, and give valid credentials with --header';
   if (status === 511) return '; log in to this network with a browser';
   if (status === 407) return '; check the user name and the password in the proxy variable';

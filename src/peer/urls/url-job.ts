@@ -17,7 +17,7 @@ export interface UrlRequest {
   readonly address: WebAddress;
   /** The user's digest. */
   readonly sha256: string | undefined;
-  /** Whether neighbours may learn of the file. */
+  /** Whether the user has let neighbours and trackers learn of the file. */
   readonly isShared: boolean;
   readonly peers: readonly PeerEndpoint[];
   /** See `Patience`. */
@@ -48,8 +48,8 @@ export interface UrlJob {
   readonly addedMs: number;
   /** Only while it is unfinished, and stored only by a peer that resumes it by itself. */
   readonly request?: UrlRequest | undefined;
-  /** See `ServerSession.route`, at the time of the request. */
-  readonly route?: string | undefined;
+  /** `withdrawn` if an earlier release shared the file unasked, until the user repeats the request. */
+  readonly sharing: 'on request' | 'withdrawn';
   readonly isPaused?: boolean | undefined;
   /** What it showed when the user last paused it. */
   readonly shown?: { readonly size: number | undefined; readonly bytesDone: number } | undefined;

@@ -10,10 +10,9 @@ import { FileHashes, type HashedFile } from './file-hashes.ts';
 import type { Seeker, UrlMeeting } from './meeting.ts';
 import { deleteCopies, hasCopy } from './neighbour-copy.ts';
 import { fetchTogether, type Obtained } from './obtain.ts';
-import { DIRECT, isLocal } from './proxy-fallback.ts';
 import { askForFile } from './server/first-reply.ts';
 import { isSameVersion, type PartVersion } from './server/part.ts';
-import { Parts, proxyRouteOfParts } from './server/parts.ts';
+import { Parts } from './server/parts.ts';
 import { versionIn } from './server/range-fit.ts';
 import type { Reply } from './server/reply.ts';
 import { ServerFetch, type ServerFetchOptions } from './server/server-fetch.ts';
@@ -24,7 +23,7 @@ import { type Among, copyFromThisDisk } from './this-disk.ts';
 import { fileNameOf, sourceOf } from './typed-url.ts';
 import type { UrlJob, UrlParts, UrlRequest, VerifiedFile } from './url-job.ts';
 import type { UrlProgress } from './url-progress.ts';
-import { deleteWorkFolder, fileStateAt, inTheWay, UrlWorkFolder, workFolderOf } from './work-folder.ts';
+import { deleteWorkFolder, fileStateAt, inTheWay, UrlWorkFolder } from './work-folder.ts';
 
 /** A file of this size has nearly arrived with the first reply, so no machine waits for another. */
 const SMALL_FILE_BYTES = 256 * 1024;
@@ -76,9 +75,9 @@ export class UrlRun {
     const { address, sha256 } = request;
     const progress = this.#progress;
     progress.show('asking', progress.bytesDone);
-    const usable = await this.#returnToProxy(first);
+    if (request.peers.length > 0 && !request.isShared) progress.note('other peers are asked only with --share');
     // With the user's digest, the server is the last resort.
-    const reply = usable ?? (sha256 === undefined ? await askForFile(session, this.#scope) : undefined);
+    const reply = first ?? (sha256 === undefined ? await askForFile(session, this.#scope) : undefined);
     try {
       const unknown = { source: sourceOf(address), sha256, size: undefined, validator: undefined };
       const version = reply ? versionIn(reply, address, sha256) : unknown;
@@ -95,22 +94,6 @@ export class UrlRun {
     } finally {
       reply?.close();
     }
-  }
-
-  /**
-   * A repeated command asks the server before it knows the work folder, so it may have left the proxy of its parts.
-   * @returns the reply, unless it may be from another server
-   */
-  async #returnToProxy(first: Reply | undefined): Promise<Reply | undefined> {
-    const { session } = this.#options;
-    if (!isLocal(new URL(session.address.url))) return first;
-    const route = await proxyRouteOfParts(workFolderOf(this.#path), sourceOf(session.address));
-    if (route === undefined) return first;
-    const hasLeftProxy = session.route === DIRECT;
-    session.keepRoute(route);
-    if (!hasLeftProxy) return first;
-    first?.close();
-    return undefined;
   }
 
   #noteReply(reply: Reply): void {

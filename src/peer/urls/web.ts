@@ -12,16 +12,7 @@ import { isSocks, proxyFor, routeThrough } from '../../net/http/proxy.ts';
 import { MAX_HEAD_BYTES, tidyNextReply } from '../../net/http/tidy-head.ts';
 import { checkAddresses } from '../swarm/web/web-client.ts';
 import { asWebError, WebError } from '../swarm/web/web-error.ts';
-import {
-  DIRECT,
-  isLocal,
-  isUnknownToProxy,
-  mayBeProxyFailure,
-  mayBypassProxy,
-  type Reach,
-  type Routes,
-  reachOf,
-} from './proxy-fallback.ts';
+import { isUnknownToProxy, mayBeProxyFailure, proxyAdvice } from './proxy-failure.ts';
 import type { WebAddress } from './typed-url.ts';
 
 export interface WebReply {
@@ -31,26 +22,16 @@ export interface WebReply {
   readonly redirects: readonly IncomingHttpHeaders[];
   /** Where they led. */
   readonly url?: URL;
-  /** True if a proxy may have made it up, because it cannot or will not reach the server. */
-  readonly mayBeOfProxy?: boolean;
-  /** Ends the message about a failure. */
-  readonly advice?: string;
-  /** Only for a local address. See `DIRECT`. */
-  readonly route?: string;
+  /** What to do, if a proxy may have made the reply up because it cannot or will not reach the server. */
+  readonly proxyAdvice?: string | undefined;
   /** Throws if the reply breaks off. The reader owns the chunks, and may free them. */
   readonly body: AsyncIterable<Uint8Array>;
 }
 
 export interface WebExtras {
   readonly cookies?: Cookies;
-  /** Follows a redirect from HTTPS to HTTP, without credentials. */
-  readonly mayDowngrade?: boolean | undefined;
   /** Is called once a server or a proxy has accepted a connection. */
   readonly onConnect?: () => void;
-  /** The request follows it, and adds to it. */
-  readonly routes?: Routes;
-  /** Is told when it bypasses a proxy that fails. */
-  readonly onNote?: (message: string) => void;
 }
 
 /**
@@ -76,97 +57,33 @@ const PARSING = { insecureHTTPParser: true, maxHeaderSize: MAX_HEAD_BYTES };
 
 export function realWeb(variables: Variables = process.env): Web {
   const connections = new ConnectionPool({ idleMs: IDLE_MS });
-  return async (address, headers, signal, extras = {}) => {
-    const url = new URL(address.url);
-    const request = { ...extras, headers, signal, connections };
-    const proxyOf = (to: URL) => proxyFor(to, variables);
-    if (!isLocal(url)) return await ask(address, request, proxyOf);
-    if (!hasProxy(url, variables)) return { ...(await ask(address, request, proxyOf)), route: DIRECT };
-    return await askOnOneRoute(address, request, proxyOf);
-  };
+  return (address, headers, signal, extras) => ask(address, { ...extras, headers, signal, connections, variables });
 }
-
-type ProxyOf = (url: URL) => URL | undefined;
 
 interface Request extends WebExtras {
   readonly headers: Record<string, string>;
   readonly signal: AbortSignal;
   readonly connections: ConnectionPool;
-}
-
-interface Attempt extends Readonly<Trace> {
-  /** It is settled. */
-  readonly reply: Promise<WebReply>;
-}
-
-/** For a local address that has a proxy. `proxy-fallback.ts` has the rules. */
-async function askOnOneRoute(address: WebAddress, request: Request, proxyOf: ProxyOf): Promise<WebReply> {
-  const { routes = new Map(), onNote, signal } = request;
-  const { origin, host, hostname } = new URL(address.url);
-  const bypassing: ProxyOf = (to) => (to.host === host ? undefined : proxyOf(to));
-  const mayBypass = mayBypassProxy(address);
-  if (mayBypass && routes.get(origin) === DIRECT) return await (await attempt(address, request, bypassing)).reply;
-
-  const mayLeave = ({ reach }: Attempt) => mayBypass && !routes.has(origin) && reach !== 'server';
-  let usual = await attempt(address, request, proxyOf);
-  // A proxy repeats its refusal, but a server may have failed only once.
-  if (usual.reach === 'unknown' && mayLeave(usual)) usual = await attempt(address, request, proxyOf);
-  if (!mayLeave(usual)) {
-    if (usual.proxy && usual.reach !== 'proxy') routes.set(origin, usual.proxy.host);
-    if (usual.reach === 'server') return await usual.reply;
-    const advice = `; to ask it directly, add ${hostname} to no_proxy`;
-    try {
-      return { ...(await usual.reply), advice };
-    } catch (error) {
-      if (error instanceof WebError && error.code === 'UNREACHABLE') error.message += advice;
-      throw error;
-    }
-  }
-
-  signal.throwIfAborted();
-  const direct = await attempt(address, request, bypassing);
-  if (direct.reach === 'server') {
-    routes.set(origin, DIRECT);
-    onNote?.(`the proxy did not reach ${host}, so it was asked directly`);
-  }
-  return await direct.reply.catch((error) => (error.code === 'UNREACHABLE' ? usual.reply : Promise.reject(error)));
-}
-
-async function attempt(address: WebAddress, request: Request, proxyOf: ProxyOf): Promise<Attempt> {
-  const trace: Trace = { reach: 'proxy', proxy: undefined };
-  const reply = ask(address, request, proxyOf, trace).then((head) => ({ ...head, route: trace.proxy?.host ?? DIRECT }));
-  await Promise.allSettled([reply]);
-  return { ...trace, reply };
-}
-
-/** What `ask` learns about the first server, also if it throws. */
-interface Trace {
-  /** Once it is `server`, it stays so. */
-  reach: Reach;
-  proxy: URL | undefined;
+  readonly variables: Variables;
 }
 
 async function ask(
   address: WebAddress,
-  { headers, signal, connections, cookies, mayDowngrade, onConnect = () => {} }: Request,
-  proxyOf: ProxyOf,
-  trace: Trace = { reach: 'proxy', proxy: undefined },
+  { headers, signal, connections, variables, cookies, onConnect = () => {} }: Request,
 ): Promise<WebReply> {
   const { url, credentials } = withoutLogin(address);
-  const reached = (reach: Reach) => {
-    if (trace.reach !== 'server') trace.reach = reach;
-  };
+  /** The URL of the latest request, if the variables name a proxy for it. */
+  let proxied: URL | undefined;
   const onSocket = (socket: Socket) => {
-    // The socket of a tunnel appears only after the proxy has connected to the server.
-    if (trace.proxy) reached(isForwarded(url, trace.proxy) ? 'unknown' : 'server');
     tidyNextReply(socket);
     if (socket.connecting) socket.once('connect', onConnect);
     else onConnect();
   };
   const guard = async (target: HttpTarget): Promise<Route> => {
-    if (target.redirectedBy !== undefined) reached('server');
-    const proxy = proxyOf(target.url);
-    if (target.redirectedBy === undefined) trace.proxy = proxy;
+    // An invalid proxy throws, and needs the same advice as one that fails.
+    proxied = target.url;
+    const proxy = proxyFor(target.url, variables);
+    if (!proxy) proxied = undefined;
     const route = await (proxy ? routeThrough(proxy, target.url, signal) : connections.routeTo(target.url, signal));
     const literal = literalAddressOf(target.url);
     const addresses = proxy && literal ? [{ address: literal, family: 0 }] : route.addresses;
@@ -177,23 +94,22 @@ async function ask(
     return route;
   };
   try {
-    const rules = { guard, maxRedirects: MAX_REDIRECTS, mayDowngrade, parsing: PARSING };
+    const rules = { guard, maxRedirects: MAX_REDIRECTS, parsing: PARSING };
     const request = { signal, headers, credentials, cookies, onSocket, ...rules };
     const { status, response, redirects, target } = await httpRequest({ url }, request);
     const reply = { status, headers: response.headers, redirects, url: target.url, body: bodyOf(response) };
-    const hasOpenProxy = isForwarded(target.url, proxyOf(target.url));
-    reached(hasOpenProxy ? reachOf(reply) : 'server');
-    if (hasOpenProxy && isUnknownToProxy(reply)) {
+    if (!isForwarded(target.url, proxyFor(target.url, variables))) return reply;
+    if (isUnknownToProxy(reply)) {
       throw new HttpError('UNREACHABLE', `cannot be reached through the proxy (HTTP status ${status})`);
     }
-    return { ...reply, mayBeOfProxy: hasOpenProxy && mayBeProxyFailure(reply) };
+    return mayBeProxyFailure(reply) ? { ...reply, proxyAdvice: proxyAdvice(target.url) } : reply;
   } catch (error) {
-    if (error instanceof HttpError && error.code === 'BAD_REDIRECT') reached('server');
+    if (!proxied || !(error instanceof HttpError)) throw asWebError(error);
     if (error instanceof TunnelError && isBusyProxy(error)) {
-      // A proxy that asks for patience will serve this address.
-      if (!mayBeProxyFailure(error)) reached('server');
-      return { status: error.status, headers: error.headers, redirects: [], mayBeOfProxy: true, body: nothing() };
+      const { status, headers } = error;
+      return { status, headers, redirects: [], proxyAdvice: proxyAdvice(proxied), body: nothing() };
     }
+    if (error.code === 'UNREACHABLE' || error.code === 'DROPPED') error.message += `; ${proxyAdvice(proxied)}`;
     throw asWebError(error);
   }
 }
@@ -233,13 +149,4 @@ async function* nothing(): AsyncGenerator<Uint8Array> {}
 /** Cloud machines keep their credentials at a link-local address. */
 function isOfThisMachine(address: string): boolean {
   return ['loopback', 'none'].includes(addressKind(address)) || isIpv4LinkLocal(address) || isOwnAddress(address);
-}
-
-/** An unusable proxy counts too. */
-function hasProxy(url: URL, variables: Variables): boolean {
-  try {
-    return proxyFor(url, variables) !== undefined;
-  } catch {
-    return true;
-  }
 }

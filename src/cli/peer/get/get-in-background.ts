@@ -72,7 +72,7 @@ export async function addInBackground(peer: ConnectedPeer, text: string, options
     return tellWaiting(line, text, options.output, view, id);
   }
   const { id, sha1, state, folder } = content;
-  new UrlNews(view, text, options).tell(content);
+  new UrlNews(view).tell(content);
   if (state === 'seeding') tellMissing(content, view);
   if (options.update || options.previous || options.atomic) tellKept(content, view);
   const job = options.follow ? 'keep its newest version in' : 'download it to';

@@ -5,7 +5,9 @@ import { timeoutOption } from '../timeout-option.ts';
 
 export function declareGet() {
   return peerRunningCommand('get')
-    .description('Download files and keep sharing them until Ctrl-C. Interrupted downloads resume')
+    .description(
+      'Download files and keep sharing them until Ctrl-C; a file from a URL only with --share. Interrupted downloads resume',
+    )
     .argument(
       '<content...>',
       'Name as listed by `swarmkeeper contents`, info hash (sha1), magnet link, link of `share --link`, path or URL of a torrent file, or URL of any other file',
@@ -49,7 +51,7 @@ export function declareGet() {
     .option('--name <name>', 'For a URL: the name for the file (default: the end of the URL)')
     .option(
       '--sha256 <digest>',
-      'For the URL of a file: its SHA-256, or the path or URL of a list such as SHA256SUMS. Machines that want the same file fetch it only once',
+      'For the URL of a file: its SHA-256, or the path or URL of a list such as SHA256SUMS, to verify the file',
     )
     .option(
       '--header <line>',
@@ -59,7 +61,7 @@ export function declareGet() {
     )
     .option(
       '--share',
-      'Share a file with the network although its URL has a secret query or credentials, or you give --header',
+      'For the URL of a file: copy it from neighbours that have its SHA-256, and share it with everybody in the network',
     )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
     .addOption(

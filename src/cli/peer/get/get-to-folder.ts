@@ -21,7 +21,7 @@ import { withPeer } from '../with-peer.ts';
 import { choicesOf, type GetOptions, optionsForEach } from './get-choices.ts';
 import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellStillSharing, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
-import { keepsSharing, serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
+import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
 import { waitForTurn } from './wait-for-turn.ts';
 
 type GetRequest = LocalGetOptions & { readonly text: string };
@@ -72,14 +72,11 @@ async function getAll(
   // The state does not tell: a content of which --files matches nothing lacks nothing either.
   let hasCompleted = false;
   let hasTimedOut = false;
-  /** Files from URLs that are shared only while the command has other work. */
-  const passing = new Set<string | undefined>();
   const getInTurn = async (text: string) => {
     const endTurn = await waitForTurn(text, options, view, stop.signal);
     try {
-      const content = await getOne(peer, text, optionsFor(text), view, stop.signal, versions);
+      await getOne(peer, text, optionsFor(text), view, stop.signal, versions);
       hasCompleted = true;
-      if (content.web && !keepsSharing(text, options)) passing.add(content.web.id);
     } finally {
       // A follower keeps writing.
       if (options.follow) stop.signal.addEventListener('abort', endTurn);
@@ -105,7 +102,7 @@ async function getAll(
     failure = error;
   });
   const isSeeding = peer.contents.some(({ state, following, web }) =>
-    versions ? following?.version : state === 'seeding' && web?.isShared !== false && !passing.has(web?.id),
+    versions ? following?.version : state === 'seeding' && web?.isShared !== false,
   );
   if (options.seed && hasCompleted && isSeeding && !hasTimedOut) {
     if (!stop.signal.aborted) tellStillSharing(options, view);
@@ -142,7 +139,7 @@ async function getOne(
       })
     : <Result>(act: () => Result) => act();
   let request: GetRequest = { ...choicesOf(options), text, timeoutMs: options.timeout };
-  const news = new UrlNews(view, text, options);
+  const news = new UrlNews(view);
   let content: CompleteContent | undefined;
   while (!content) {
     const start = () =>

@@ -51,7 +51,7 @@ async function copy(peer: LocalPeer, text: string, choices: Choices, view: Trans
   const download = await peer.get(text, { ...choices, sequential: true, signal, givesUp: true, onWarning });
   for (const warning of download.warnings) view.warn(warning);
   if ((await peer.status(download.sha1)).web) {
-    const onProgress = new UrlNews(view, text, choices).update;
+    const onProgress = new UrlNews(view).update;
     const file = await download.completed({ signal, onProgress, timeoutMs: choices.timeoutMs });
     const output = standardOutput();
     for await (const bytes of createReadStream(file.path)) await untilAborted(write(output, bytes), signal);

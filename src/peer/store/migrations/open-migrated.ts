@@ -22,6 +22,8 @@ export async function openMigrated(dataFolder: string, scope: Scope, isTemporary
     }
     if (!database.formerJobs.isEmpty) (await import('./former-jobs.ts')).convertFormerJobs(database);
     if (database.entries.having('linkUrls').length > 0) (await import('./link-urls.ts')).moveLinkUrls(database.entries);
+    if (database.entries.having('url').length > 0)
+      (await import('./unasked-shares.ts')).withdrawUnaskedShares(database);
     return database;
   } catch (error) {
     database.close();

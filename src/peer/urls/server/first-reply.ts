@@ -2,7 +2,6 @@
 
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { hasSecretQuery } from '../../base/web-url.ts';
 import { WebError } from '../../swarm/web/web-error.ts';
 import { cannotFetch } from '../url-error.ts';
 import { decodedStart } from './encodings.ts';
@@ -65,7 +64,7 @@ async function ask<Result>(
 
 /** A signed URL may work only once, or expire while it waits for its turn. So may one that a script answers. */
 function mayAskAgain({ address }: ServerSession, { file }: Reply): boolean {
-  return file.validator !== undefined && !hasSecretQuery(address.url);
+  return file.validator !== undefined && new URL(address.url).search === '';
 }
 
 async function isTorrent(url: string, reply: Reply): Promise<boolean> {

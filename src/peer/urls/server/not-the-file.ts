@@ -68,7 +68,7 @@ export async function mayBeMessage(name: string, reply: Reply): Promise<boolean>
 }
 
 /**
- * Refuses an empty reply that would replace a file, and a short text that would replace a longer file.
+ * Refuses a reply that may be a message, if it would replace a file. The file's size is no hint: a key is short too.
  * @throws as `requireFile`
  */
 export async function requireNoLoss(
@@ -80,8 +80,7 @@ export async function requireNoLoss(
   if (replacedBytes === 0 || !(await mayBeMessage(name, reply))) return;
   const isEmpty = (await reply.start()) === '';
   const hasMessageType = MESSAGE_TYPE.test(reply.headers['content-type'] ?? '');
-  const isLoss = isEmpty || (hasMessageType && replacedBytes >= START_BYTES);
-  if (!isLoss) return;
+  if (!isEmpty && !hasMessageType) return;
   const message = await messageIn(address, reply);
   if (message === undefined) return;
   const advice = 'your file is kept. Check the URL and the credentials, or delete the file to save this reply';

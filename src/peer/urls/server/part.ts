@@ -158,11 +158,6 @@ export class Part {
   }
 }
 
-/** Reads the version of a part, without opening the part. */
-export function savedVersion(folder: string, suffix: string): Promise<PartVersion | undefined> {
-  return savedPart(versionPath(folder, suffix));
-}
-
 function versionPath(folder: string, suffix: string): string {
   return join(folder, `version${suffix}.json`);
 }
@@ -179,9 +174,8 @@ async function savedPart(path: string): Promise<SavedPart | undefined> {
 
 /** The digest is checked in the end, so it needs no validator. Servers of one CDN often have different ones. */
 export function isSameVersion(one: PartVersion, other: PartVersion): boolean {
-  const differs = (key: 'size' | 'encoding' | 'route') => (one[key] ?? other[key]) !== (other[key] ?? one[key]);
+  const differs = (key: 'size' | 'encoding') => (one[key] ?? other[key]) !== (other[key] ?? one[key]);
   if (differs('size') || differs('encoding')) return false;
   if (one.sha256 !== undefined && other.sha256 !== undefined) return one.sha256 === other.sha256;
-  if (differs('route')) return false;
   return one.source === other.source && one.validator !== undefined && one.validator === other.validator;
 }

@@ -6,8 +6,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { formatBytes } from '../../../runtime/text/format-bytes.ts';
 import { FileError } from '../../disk/file-layer.ts';
 import { freeBytes } from '../../disk/free-space.ts';
-import { DIRECT } from '../proxy-fallback.ts';
-import { isSameVersion, Part, type PartVersion, savedVersion } from './part.ts';
+import { isSameVersion, Part, type PartVersion } from './part.ts';
 
 /** For two versions, and a reply that has proved nothing yet. */
 const SUFFIXES = ['', '-2', '-3'];
@@ -117,12 +116,6 @@ export class Parts {
     const hasOtherDigest = (part.version.sha256 ?? wanted.sha256) !== (wanted.sha256 ?? part.version.sha256);
     return hasOtherDigest || this.#doubted.has(part) ? 1 : 1 + part.bytes;
   }
-}
-
-/** Returns the route through a proxy on which an earlier run has begun this source. It needs no lock. */
-export async function proxyRouteOfParts(folder: string, source: string): Promise<string | undefined> {
-  const versions = await Promise.all(SUFFIXES.map((suffix) => savedVersion(folder, suffix)));
-  return versions.find((each) => each?.source === source && (each.route ?? DIRECT) !== DIRECT)?.route;
 }
 
 /** A digest can also check a part that was begun without one, even from another URL. */

@@ -20,8 +20,6 @@ export interface ServerFile {
   readonly sha256: string | undefined;
   /** See `parseEncoding`. Unknown until a reply has stated it. */
   readonly encoding?: string | undefined;
-  /** See `WebReply`. */
-  readonly route?: string | undefined;
 }
 
 /** What a reply needs from its request. */
@@ -72,7 +70,6 @@ export class Reply {
       validator: validatorOf(headers),
       sha256: statedDigest(reply),
       encoding,
-      route: reply.route,
     };
     this.source = source;
     this.#chunks = reply.body[Symbol.asyncIterator]();

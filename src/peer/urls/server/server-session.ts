@@ -2,10 +2,8 @@ import { COOKIE_LIMITS, Cookies } from '../../../net/http/cookies.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
-import { hasSecretQuery } from '../../base/web-url.ts';
 import { retryAfterMs, statedRange } from '../../swarm/web/range-reply.ts';
 import { statusError, WebError } from '../../swarm/web/web-error.ts';
-import type { Routes } from '../proxy-fallback.ts';
 import type { WebAddress } from '../typed-url.ts';
 import type { UrlProgress } from '../url-progress.ts';
 import type { Web, WebReply } from '../web.ts';
@@ -32,10 +30,6 @@ export interface SessionOptions extends Patience {
   readonly web: Web;
   readonly slots: ConnectionSlots;
   readonly progress: UrlProgress;
-  /** Shared by the sessions of one download. */
-  readonly routes?: Routes;
-  /** True if the user has given a digest, which guards the bytes. */
-  readonly hasDigest?: boolean | undefined;
   /** True if its caller should not wait for the end of other downloads. */
   readonly isUrgent?: boolean | undefined;
   /** Is told why the server is asked again. */
@@ -62,7 +56,6 @@ export class ServerSession {
   onQueued: (() => void) | undefined;
   readonly #forms = new RangeForms();
   readonly #cookies: Cookies;
-  readonly #routes: Routes;
   #silences = 0;
 
   constructor(address: WebAddress, options: SessionOptions) {
@@ -70,7 +63,6 @@ export class ServerSession {
     const { count, bytes } = COOKIE_LIMITS;
     this.address = address;
     this.options = options;
-    this.#routes = options.routes ?? new Map();
     this.retries = new Retries(options, (message) => {
       progress.retry(message);
       onRetry?.(message);
@@ -78,16 +70,6 @@ export class ServerSession {
     this.#cookies = new Cookies(() =>
       progress.note(`the server sets more than ${count} cookies, or one of more than ${bytes} bytes; some are ignored`),
     );
-  }
-
-  /** See `Routes`. Undefined until the server has answered, and if there is no choice. */
-  get route(): string | undefined {
-    return this.#routes.get(new URL(this.address.url).origin);
-  }
-
-  /** Keeps later requests on the route of an earlier run. */
-  keepRoute(route: string): void {
-    this.#routes.set(new URL(this.address.url).origin, route);
   }
 
   /**
@@ -132,7 +114,7 @@ export class ServerSession {
   }
 
   async #request({ from, range }: RangeForm, wanted: Wanted, slot: Slot, scope: Scope): Promise<Reply> {
-    const { web, progress, hasDigest } = this.options;
+    const { web, progress } = this.options;
     const headers = {
       accept: '*/*',
       'accept-encoding': 'identity',
@@ -142,10 +124,7 @@ export class ServerSession {
     };
     let isFirstByte = from === 0;
     const connected = Promise.withResolvers<void>();
-    // A redirect may repeat the query, in any encoding.
-    const mayDowngrade = hasDigest && !hasSecretQuery(this.address.url);
-    const onNote = (message: string) => progress.note(message);
-    const extras = { cookies: this.#cookies, routes: this.#routes, mayDowngrade, onConnect: connected.resolve, onNote };
+    const extras = { cookies: this.#cookies, onConnect: connected.resolve };
     const asked = web(this.address, headers, scope.signal, extras);
     await this.#unlessSilent(Promise.race([connected.promise, asked]), false, scope);
     const reply = await this.#unlessSilent(asked, isFirstByte, scope);
@@ -179,13 +158,13 @@ export class ServerSession {
   }
 }
 
-function refusalIn({ status, headers, mayBeOfProxy, advice = '' }: WebReply, unixMs: number): WebError {
+function refusalIn({ status, headers, proxyAdvice }: WebReply, unixMs: number): WebError {
   const quotaMs = parseRateLimit(headers, unixMs);
   // GitHub reports a quota that is used up with 403.
   const isLimited = status === 403 && quotaMs !== undefined && headers['x-ratelimit-remaining'] === '0';
   if (isLimited) return new WebError('FAILED', 'it has reached its rate limit', { status: 429, retryAfterMs: quotaMs });
   const error = statusError(status, retryAfterMs(headers, unixMs) ?? (TOO_MANY.has(status) ? quotaMs : undefined));
-  if (mayBeOfProxy) error.message += `, or the proxy does${advice}`;
+  if (proxyAdvice) error.message += `, or the proxy does; ${proxyAdvice}`;
   return error;
 }
 

@@ -38,9 +38,7 @@ export function UrlCard({ content }: { content: ReadonlySignal<PeerContentView> 
         )}
         {!web.isShared && (
           <Fact label="Not shared">
-            Other machines cannot get it from this one.
-            {web.notes.length === 0 &&
-              ' With credentials or a secret query, it is shared only if you choose that when you add it.'}
+            Other machines cannot get it from this one. To change that, add the URL again and tick “Share the file”.
           </Fact>
         )}
         {web.notes.length > 0 && (

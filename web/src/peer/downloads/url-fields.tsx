@@ -10,21 +10,21 @@ export function UrlFields({ value, onValue }: { value: TypedUrlOptions; onValue:
         placeholder="64 digits, or the URL of a list such as SHA256SUMS"
         value={value.sha256}
         onValue={(sha256) => onValue({ ...value, sha256 })}
-        hint="Checks the file, and lets the machines of this network fetch it only once."
+        hint="Checks the file."
+      />
+      <CheckBox
+        label="Share the file with everybody in this network, and copy it from there if possible"
+        checked={value.share}
+        onChange={(share) => onValue({ ...value, share })}
       />
       <details class="url-options">
-        <summary>Headers and sharing</summary>
+        <summary>Headers</summary>
         <TextArea
           label="Request headers, one per line"
           placeholder="Authorization: Bearer …"
           rows={2}
           value={value.headers}
           onValue={(headers) => onValue({ ...value, headers })}
-        />
-        <CheckBox
-          label="Share it although it has credentials or a query"
-          checked={value.share}
-          onChange={(share) => onValue({ ...value, share })}
         />
       </details>
     </>

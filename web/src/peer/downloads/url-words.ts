@@ -53,5 +53,5 @@ export function digestText({ digestFrom }: WebView): string {
 export function commandForOthers({ url, sha256, digestFrom, isShared }: WebView): string | undefined {
   if (digestFrom !== 'download' || !isShared) return undefined;
   const quoted = /^[\w:/.%+@=-]+$/.test(url) ? url : `'${url.replaceAll("'", '%27')}'`;
-  return `swarmkeeper get ${quoted} --sha256 ${sha256}`;
+  return `swarmkeeper get ${quoted} --sha256 ${sha256} --share`;
 }

@@ -49,8 +49,8 @@ export interface ContentInfo extends ContentLayout {
   /** Only in a content that was sent to chosen machines. It is private too. */
   readonly sent?: Sent;
   /**
-   * Paths inside the folder, with slashes, of files that it lacks only because they changed while it was delivered. An
-   * update keeps its copies of them.
+   * Paths inside the folder, with slashes, of what its publisher could not include, such as unreadable files and folders.
+   * An update keeps its copies of them.
    */
   readonly withheld?: readonly string[];
   /** Only in a folder with links (BEP 47). */

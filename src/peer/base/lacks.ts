@@ -24,11 +24,11 @@ interface Copy {
   readonly notCopied?: readonly Lack[] | undefined;
 }
 
-/** Returns the files that the sender has left out, and then all that this disk could not take. */
+/** Returns the files that the sender could not include, and then all that this disk could not take. */
 export function lacksOf({ info: { withheld = [] }, notCopied = [] }: Copy): Lack[] {
   if (withheld.length === 0) return [...notCopied];
   const paths = withheld.slice(0, MAX_LACK_PATHS).map((path) => path.slice(0, MAX_PATH_CHARACTERS));
-  const reason = 'changed or vanished while the folder was being sent';
+  const reason = 'could not be sent';
   return [{ what: 'file', reason, count: withheld.length, paths }, ...notCopied];
 }
 

@@ -9,7 +9,6 @@ import {
   lstatSync,
   openSync,
   readdirSync,
-  readFileSync,
   readlinkSync,
   statSync,
 } from 'node:fs';
@@ -17,7 +16,6 @@ import { basename, join, resolve, sep } from 'node:path';
 import { MAX_FILES } from '../../../bittorrent/content-layout.ts';
 import { hasPadName } from '../../../bittorrent/files/read-entries.ts';
 import { LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
-import { LONGEST_CHOSEN_PIECE } from '../../../bittorrent/metainfo-create.ts';
 import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
 import { isOnSmbShare } from '../../../runtime/files/smb-share.ts';
 import { atOnce } from '../../../runtime/steps.ts';
@@ -297,10 +295,9 @@ class Scan {
     }
     this.#noteSecret(path);
     if (hasPadName(path)) {
-      // No client stores such a file, and all take it for zeros. If it is zeros, it stays in the torrent, which so keeps its sha1.
-      const isZeros = stats.size <= LONGEST_CHOSEN_PIECE && readFileSync(fullPath).every((byte) => byte === 0);
+      // No client stores such a file, and all take it for zeros.
       this.#leaveOut(path, 'invalid-name');
-      if (!isZeros) return;
+      return;
     }
     this.#files++;
     this.#found.hasHardLinks ||= stats.nlink > 1n;

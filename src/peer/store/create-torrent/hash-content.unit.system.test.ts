@@ -139,17 +139,6 @@ function bytesRead(): number {
   return Number(/rchar: (\d+)/.exec(readFileSync('/proc/self/io', 'utf8'))![1]);
 }
 
-test('a file that every client takes for a pad file gets no chunks', async () => {
-  const path = temporaryFolder();
-  writeFileSync(join(path, '_____padding_file_0'), new Uint8Array(20));
-  for (const name of ['a', 'b']) writeFileSync(join(path, name), name);
-  const { info, manifest } = await made(path);
-  assert.deepEqual(
-    [...info.files].map((_, index) => chunksAt(manifest.chunks, index)),
-    [[], chunksOf(Buffer.from('a')), chunksOf(Buffer.from('b'))],
-  );
-});
-
 test('a file that is resized or deleted after the scan is reported as a change', async () => {
   const path = temporaryFolder();
   const file = join(path, 'file');

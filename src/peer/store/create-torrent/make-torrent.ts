@@ -17,6 +17,7 @@ import { encodeManifest, type ManifestParts } from '../../base/manifest/encode-m
 import { ManifestError, type ManifestInfo } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import type { StateTable } from '../../disk/state-table.ts';
+import { withheldFrom } from '../../disk/tree/missing.ts';
 import { SHARE_LESS } from '../../disk/tree/source.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import { poolOf } from '../pool/thread-pool.ts';
@@ -96,7 +97,8 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   const keepsSameLayout = use !== 'shared' && recalled?.isOwn === true;
   const continuesOffer = steady?.isOffered === true && recalled?.isOwn === true;
   const keepsPieces = continuesOffer || (keepsSameLayout && (isWatched || options.isUpdate));
-  const fields = { ...options, withheld: withheldFrom(source) };
+  const withheld = withheldFrom(source);
+  const fields = { ...options, withheld: withheld.length > 0 ? withheld : undefined };
   const plan = planWithinLimits(source, recalled?.hashed, { keepsPieces, keepsSameLayout }, fields);
   if (!plan) throw listTooLong(path);
   const { files, layout, chunkScale, hashes, known, unchanged } = plan;
@@ -129,11 +131,6 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   const hashed = { states: files.states, unreadPieces: known };
   const skipped = leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
   return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, ...hashed, skipped, leftOut, follows };
-}
-
-function withheldFrom({ leftOut }: Source): string[] | undefined {
-  const paths = leftOut.filter(({ reason }) => reason === 'changed').map(({ path }) => path);
-  return paths.length > 0 ? paths : undefined;
 }
 
 /** The hashes do not change the length of a torrent, so that is known before the long work. */

@@ -61,15 +61,9 @@ describe('A torrent created from files', () => {
   it('has the table that a parse of it gives', async () => {
     const path = folderOf();
     for (let file = 0; file < 1_000; file++) writeFileSync(join(path, 'b', `${file}`), 'x');
-    // It is a file on the disk, and a pad file for everybody who reads the torrent.
-    writeFileSync(join(path, 'b', '_____padding_file_0'), new Uint8Array(5));
     const { metainfo } = await makeTorrent(path);
     const { files } = readMetainfo(metainfo).info;
     assert.deepEqual([...files], [...parseMetainfo(metainfo, sha1, POSIX_PATHS).info.files]);
-    assert.equal(
-      files.count((index) => files.kindOf(index) === 'pad'),
-      1,
-    );
   });
 
   it('leaves out files and folders with names that a torrent cannot contain, and says which', async () => {
@@ -85,17 +79,13 @@ describe('A torrent created from files', () => {
     assert.deepEqual(names, ['a', 'b/deep/file', 'caf\ufffd.jpg', 'empty']);
   });
 
-  it('names files that every client would take for padding, and keeps those of zeros, as release 0.2.0 does', async (t) => {
+  it('names files that every client would take for padding', async (t) => {
     const path = folderOf();
     writeFileSync(join(path, '_____padding_file_0'), new Uint8Array(100));
     writeFileSync(join(path, '_____padding_file_1'), 'data');
     const made = await makeTorrent(path);
     assert.deepEqual(made.skipped, ['_____padding_file_0', '_____padding_file_1']);
-    const pads = [...readMetainfo(made.metainfo).info.files].filter(({ kind }) => kind === 'pad');
-    assert.deepEqual(
-      pads.map(({ length }) => length),
-      [100],
-    );
+    assert.deepEqual(readMetainfo(made.metainfo).info.withheld, made.skipped);
     const manager = new DownloadManager({ dataFolder: temporaryFolder() });
     t.after(() => manager.close());
     const download = await manager.add(made);

@@ -2,7 +2,7 @@ import { currentUmask } from '../../../runtime/files/umask.ts';
 import { MODE_BITS } from '../../base/manifest/manifest.ts';
 import type { ArrivingFile, Change, Displaced, Touched, TouchedFile } from '../../disk/switch/change.ts';
 import type { TreeFolder, TreeLink } from '../../disk/tree/tree.ts';
-import { linkMark, type WantedAttributes } from '../../disk/work-folders/entries.ts';
+import { FOLDER_MARK, linkMark, type WantedAttributes } from '../../disk/work-folders/entries.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { VersionTree } from '../../disk/work-folders/version-folders.ts';
 import { isPublishers } from '../ownership/owner.ts';
@@ -65,7 +65,7 @@ export class ChangePlan {
     { folders: wanted, links, keptFolders, isFolder }: StagedTree,
     stays: (path: string) => boolean,
   ): Change {
-    const { old, next } = this.#options;
+    const { old, next, withheld } = this.#options;
     this.#moving = this.#moves(locations);
     const arriving: ArrivingFile[] = [];
     const files: TouchedFile[] = [];
@@ -82,10 +82,10 @@ export class ChangePlan {
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
     const needed = withParents([...wanted.keys(), ...keptFolders, ...new Set(occupied.values().map(parentOf))]);
     const leaving = [...this.#moving.values(), ...this.#leaving(occupied, stays)];
-    const emptied = withParents(this.#knowsWhatIsGone ? this.#oldFolders.keys() : []);
+    const emptied = withParents(this.#knowsWhatIsGone ? [...this.#oldFolders.keys(), ...withheld.earlier.keys()] : []);
     for (const path of withParents(leaving.map((each) => parentOf(each.path)))) emptied.add(path);
     const goneFolders = parentsFirst(emptied.difference(needed))
-      .filter((path) => isFolder(path) && (path !== old.savedAs || occupied.has(path)))
+      .filter((path) => isFolder(path) && !withheld.stays(path) && (path !== old.savedAs || occupied.has(path)))
       .reverse();
     const newFolders = parentsFirst(needed.values().filter((path) => !isFolder(path)));
     const changed = [...leaving, ...arriving].map(({ path }) => parentOf(path));
@@ -96,17 +96,23 @@ export class ChangePlan {
     return { leaving, goneFolders, newFolders, arriving, files, folders };
   }
 
-  /** Returns all entries of the next version, for a folder of its own. @param stagedPath see `WorkDisks` */
+  /**
+   * Returns all entries of the next version and the withheld copies, for a folder of its own.
+   * @param stagedPath see `WorkDisks`
+   */
   whole(locations: Locations, tree: StagedTree, stagedPath: (path: string, name: string) => string): VersionTree {
-    const { live, next, files } = this.#options;
+    const { live, next, files, withheld } = this.#options;
+    const kept = Map.groupBy(withheld.unedited(), (path) => live.seen(path)!.kind === 'folder');
     const whereIs = (index: number) =>
       locations.get(index) === 'live' ? live.at(files.originOf(index)) : files.pathOf(index);
     const entries = [
       ...next.indexes.map((index) => [next.pathOf(index), whereIs(index)] as const),
       ...[...tree.links].map(([path, name]) => [path, name ? stagedPath(path, name) : live.at(path)] as const),
+      ...(kept.get(false) ?? []).map((path) => [path, live.at(path)] as const),
     ];
-    const paths = parentsFirst(withParents([...tree.folders.keys(), ...entries.map(([path]) => parentOf(path))]));
-    return { entries, folders: paths.map((path) => newFolder(path, tree.folders.get(path))) };
+    const folders = [...tree.folders.keys(), ...(kept.get(true) ?? []), ...entries.map(([path]) => parentOf(path))];
+    const attributesOf = (path: string) => (withheld.stays(path) ? live.seen(path) : tree.folders.get(path));
+    return { entries, folders: parentsFirst(withParents(folders)).map((path) => newFolder(path, attributesOf(path))) };
   }
 
   /**
@@ -166,7 +172,9 @@ export class ChangePlan {
   #displaced(path: string): Displaced {
     const { live, old, withheld } = this.#options;
     const copy = withheld.earlier.get(path);
-    if (copy) return { path, mark: live.lookAgain(path)?.mark === copy.mark ? copy.mark : undefined, why: 'edited' };
+    // A folder leaves only once it is empty, because the user may have put files there.
+    if (copy && copy.mark !== FOLDER_MARK)
+      return { path, mark: live.lookAgain(path)?.mark === copy.mark ? copy.mark : undefined, why: 'edited' };
     const link = this.#oldLinks.get(path);
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
     const index = old.indexOf(path);
@@ -250,7 +258,7 @@ export class ChangePlan {
   }
 }
 
-function newFolder(path: string, source: TreeFolder | undefined): Touched {
+function newFolder(path: string, source: Omit<TreeFolder, 'path'> | undefined): Touched {
   if (source?.mode === undefined) return { path };
   return { path, mode: (source.mode & MODE_BITS) | OWNER_ENTERS, mtimeUs: source.mtimeUs };
 }

@@ -314,7 +314,7 @@ export class StagedUpdate {
     return this.#editsStay && (this.next.manifestBytes !== undefined || this.next.sha1 === this.old.sha1);
   }
 
-  /** Returns whether a file of the old version stays as it is. */
+  /** Returns whether an entry of the old version stays as it is. */
   #stays(path: string): boolean {
     if (this.#withheld.stays(path)) return true;
     const index = this.next.indexOf(path);
@@ -421,7 +421,7 @@ export class StagedUpdate {
         .map((at) => [files.originOf(at), next.pathOf(at)] as const)
         .filter(([from, to]) => from !== to),
     );
-    if (!this.#isAtomic) this.#withheld.save();
+    this.#withheld.save();
     const switched = await work.switchTo(journal, {
       ...storedOf(old, old.record.version, folderOwner, work.bases),
       retired,

@@ -1,13 +1,14 @@
-// A version may lack files only because they changed while it was sent (`ContentInfo.withheld`). The copies of them
-// stay. No row describes these any more, so the work folder lists them. Otherwise a later version would take them for
-// the user's own files.
+// A version names what its publisher could not include (`ContentInfo.withheld`). The copies of these files, links and
+// folders stay. No row describes them any more, so the work folder lists them. Otherwise a later version would take
+// them for the user's own.
 
 import { readFileSync } from 'node:fs';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { orNothing } from '../../disk/system-errors.ts';
 import { databaseOf } from '../../disk/work-folders/database-files.ts';
-import { look } from '../../disk/work-folders/entries.ts';
+import { FOLDER_MARK, linkMark, look } from '../../disk/work-folders/entries.ts';
+import { withParents } from '../../disk/work-folders/paths.ts';
 import { storedInfo } from '../content-info.ts';
 import { isPublishers } from '../ownership/owner.ts';
 import type { LiveFiles } from './live-files.ts';
@@ -29,29 +30,32 @@ export class WithheldCopies {
   readonly #list: string;
   readonly #old: LiveVersion;
   readonly #live: LiveFiles;
-  /** Paths inside the torrent, by the paths of the files that this update leaves. */
-  readonly #staying = new Map<string, string>();
+  /** Those that this update leaves, by their paths. The files of the old version have no mark yet. */
+  readonly #staying = new Map<string, WithheldCopy>();
 
   /** @param list the file in the work folder */
   constructor(list: string, old: LiveVersion, next: LocalVersion, live: LiveFiles) {
     this.#list = list;
     this.#old = old;
     this.#live = live;
-    const isLeft = ({ path }: WithheldCopy) => old.indexOf(path) === undefined && live.seen(path)?.kind === 'file';
     // For a first version, the list is from a download that the user has removed.
     const saved = old.record.isAssumed ? [] : read(list);
+    const withheld = new Set(next.info.withheld);
+    const ofTree = saved.length + withheld.size > 0 ? foldersAndLinksOf(old) : [];
+    const inTree = new Set(ofTree.map(({ path }) => path));
+    const isLeft = ({ path }: WithheldCopy) =>
+      old.indexOf(path) === undefined && !inTree.has(path) && live.seen(path) !== undefined;
     const listed = saved.filter((copy) => copy.path.startsWith(`${old.savedAs}/`) && isLeft(copy));
     this.earlier = new Map(listed.map((copy) => [copy.path, copy]));
-    const withheld = new Set(next.info.withheld);
     if (withheld.size === 0) return;
-    const stays = (path: string, inside: string) =>
-      (withheld.has(inside) || withheld.has(databaseOf(inside) ?? '')) && next.indexOf(path) === undefined;
-    for (const { path, inside } of listed) if (stays(path, inside)) this.#staying.set(path, inside);
-    const { files } = old.renamed.size > 0 ? storedInfo({ sha1: old.sha1, metainfo: old.metainfo }) : old.info;
-    for (const index of old.indexes) {
-      const path = old.pathOf(index);
-      const inside = files.insideOf(index);
-      if (stays(path, inside)) this.#staying.set(path, inside);
+    const isWithheld = (inside: string) =>
+      withheld.has(databaseOf(inside) ?? inside) || !withParents([inside]).isDisjointFrom(withheld);
+    // An earlier log would damage the next version of its database.
+    const isReplaced = (path: string) =>
+      next.indexOf(path) !== undefined ||
+      (next.indexOf(databaseOf(path) ?? path) !== undefined && live.isCompanion(path));
+    for (const copy of [...listed, ...ofTree, ...filesOf(old)]) {
+      if (isWithheld(copy.inside) && !isReplaced(copy.path)) this.#staying.set(copy.path, copy);
     }
   }
 
@@ -63,19 +67,45 @@ export class WithheldCopies {
     return this.stays(path) || this.earlier.has(path);
   }
 
+  /** Returns the paths of those that stay, and are still as the publisher made them. */
+  unedited(): string[] {
+    const isUnedited = ({ path, mark }: WithheldCopy) => mark !== undefined && mark === this.#live.seen(path)?.mark;
+    const copies = this.#marked().filter(isUnedited);
+    return copies.map(({ path }) => path);
+  }
+
   /** Call this before the switch. The earlier ones stay in the list, because the switch may never happen. */
   save(): void {
     const copies = new Map(this.earlier);
-    for (const [path, inside] of this.#staying) {
-      const index = this.#old.indexOf(path);
-      const seen = this.#live.lookAgain(path);
-      if (index === undefined || seen?.kind !== 'file') continue;
-      const owner = this.#old.ownerOf(index, seen);
-      if (owner !== 'user') copies.set(path, { path, inside, mark: isPublishers(owner) ? seen.mark : undefined });
-    }
+    for (const copy of this.#marked()) copies.set(copy.path, copy);
     if (copies.size > 0) replaceFileSync(this.#list, JSON.stringify([...copies.values()]));
     else if (look(this.#list)) removeFile(this.#list);
   }
+
+  /** Returns those that stay, without the files that the user has brought. */
+  #marked(): WithheldCopy[] {
+    return [...this.#staying.values()].flatMap((copy) => {
+      const seen = this.#live.lookAgain(copy.path);
+      const index = this.#old.indexOf(copy.path);
+      if (index === undefined) return seen ? copy : [];
+      if (seen?.kind !== 'file') return [];
+      const owner = this.#old.ownerOf(index, seen);
+      return owner === 'user' ? [] : { ...copy, mark: isPublishers(owner) ? seen.mark : undefined };
+    });
+  }
+}
+
+function filesOf(old: LiveVersion): Iterable<WithheldCopy> {
+  const { files } = old.renamed.size > 0 ? storedInfo({ sha1: old.sha1, metainfo: old.metainfo }) : old.info;
+  return old.indexes.map((index) => ({ path: old.pathOf(index), inside: files.insideOf(index) }));
+}
+
+function foldersAndLinksOf(old: LiveVersion): WithheldCopy[] {
+  const { folders, links } = old.tree;
+  return [
+    ...Array.from(folders, ([path, folder]) => ({ path, inside: folder.path.join('/'), mark: FOLDER_MARK })),
+    ...Array.from(links, ([path, link]) => ({ path, inside: link.path.join('/'), mark: linkMark(link.target) })),
+  ];
 }
 
 /** Without a readable list, the copies count as the user's files, which loses nothing. */

@@ -1,5 +1,5 @@
-// Decides whether a source can be published although some of its files are busy. Followers delete what a version lacks,
-// so only a file that was never published may be left out. Any other one needs a copy of its last quiet state.
+// Decides whether a source can be published although some of its files are busy. A new follower needs every published
+// file, so only one that was never published may be left out. Any other one needs a copy of its last quiet state.
 
 import { fileIn, withFiles } from '../../../disk/tree/found-files.ts';
 import type { FoundFile, Source } from '../../../disk/tree/source.ts';

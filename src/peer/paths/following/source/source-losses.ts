@@ -3,7 +3,6 @@
 
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { FileTable } from '../../../../bittorrent/files/file-table.ts';
 import { filesIn } from '../../../disk/tree/found-files.ts';
 import { IGNORE_FILE } from '../../../disk/tree/ignore-rules.ts';
 import type { Source } from '../../../disk/tree/source.ts';
@@ -20,8 +19,6 @@ export interface LastPublished {
   readonly mounts: readonly string[];
   /** Whether its path contained no link when the user named it. */
   readonly isDirect: boolean;
-  /** Undefined if its files are not open. */
-  readonly files: FileTable | undefined;
 }
 
 /** Returns why a scan must not become the next version. */
@@ -33,12 +30,7 @@ export async function lossIn(source: Source, last: LastPublished): Promise<Sourc
   }
   const lost = await unmounted(last.mounts);
   if (lost) return lost;
-  if (isEmpty(source)) return emptied(top);
-  const unseen = source.leftOut.filter(({ reason }) => reason === 'unreadable' || reason === 'broken-link');
-  if (unseen.length === 0) return undefined;
-  const closed = unseen.find(({ path }) => last.files?.has(`${last.files.top}/${path}`));
-  const message = `cannot be read any more; ${HELD} until you make it readable, delete it or exclude it`;
-  return closed && { code: 'UNREADABLE', message: `${join(top, closed.path)} ${message}` };
+  return isEmpty(source) ? emptied(top) : undefined;
 }
 
 export function isEmpty({ files }: Pick<Source, 'files'>): boolean {

@@ -11,6 +11,7 @@ import { machineOf } from '../../../../runtime/threads/machine.ts';
 import { untilAborted } from '../../../../runtime/until-aborted.ts';
 import type { PeerContent } from '../../../content/peer-content.ts';
 import { fileIn } from '../../../disk/tree/found-files.ts';
+import { withheldFrom } from '../../../disk/tree/missing.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
 import { type LeftOut, type LeftOutReason, type Source, SourceError } from '../../../disk/tree/source.ts';
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
@@ -184,8 +185,8 @@ export class WatchedSource implements VersionSource {
     const isUnusable = () => !content || (isBroken(content) && !damageOf(content));
     const isNews = (scan: Source) => isUnusable() || !isSame(scan, this.#published?.source);
     const hasChanged = isNews(source);
-    const last = { ...this.#saved, files: content?.download?.info.files };
-    const loss = hasChanged && this.#saved.sha1 !== '' && (await lossIn(source, last));
+    const lastFiles = content?.download?.info.files;
+    const loss = hasChanged && this.#saved.sha1 !== '' && (await lossIn(source, this.#saved));
     if (loss) return this.#lose(loss);
 
     const wasBusy = this.#changes.busy;
@@ -203,7 +204,7 @@ export class WatchedSource implements VersionSource {
     const mayBePublished = async (path: string) =>
       published
         ? fileIn(published.files, path) !== undefined
-        : last.files?.indexInside(path) !== undefined ||
+        : lastFiles?.indexInside(path) !== undefined ||
           ((await this.#copies?.has(path)) ?? (await this.#parts.hasVersions()));
     const setting = { nowMs: this.#now(), pace: this.#pace, copies: this.#copies, published, mayBePublished, others };
     const version = await aroundBusyFiles(source, busy, setting);
@@ -367,7 +368,15 @@ export class WatchedSource implements VersionSource {
 
 /** A file that was not settled is hashed again once it is. */
 function isSame(one: Source, other: Source | undefined): boolean {
-  return one.files.unsettled === other?.files.unsettled && differences(one, other).length === 0;
+  if (one.files.unsettled !== other?.files.unsettled) return false;
+  return differences(one, other).length === 0 && lacksTheSame(one, other);
+}
+
+/** A new file that is still being written is not worth a version of its own. */
+function lacksTheSame(source: Source, published: Source): boolean {
+  const before = new Set(withheldFrom(published));
+  const leftOut = source.leftOut.filter(({ path, reason }) => reason !== 'busy' || before.has(path));
+  return before.symmetricDifference(new Set(withheldFrom({ ...source, leftOut }))).size === 0;
 }
 
 /** A shared content is in these states when its files no longer match its torrent. */

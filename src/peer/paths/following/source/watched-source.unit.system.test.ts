@@ -130,13 +130,16 @@ test('does not take a folder that cannot be reached for a deleted one', async ()
   await at.write('site/page', 'a');
   await at.write('elsewhere/photo', 'a');
   await symlink('../elsewhere', at.path('site/photos'));
-  const { published, publishes, reports } = await at.watch('site', { followLinks: true });
+  const { following, publishes } = await at.watch('site', { followLinks: true });
+  const withheld = () => at.peer.contents.get(following.status.sha1)?.download?.info.withheld;
   await rename(at.path('elsewhere'), at.path('moved'));
   await at.write('site/page', 'ab');
-  assert.match((await reports('UNREADABLE')).message, /site\/photos cannot be read/);
-  assert.equal(published.length, 1);
-  await rm(at.path('site/photos'));
   await publishes('page:2');
+  await waitFor('the version that names the folder', () => withheld()?.join() === 'photos');
+  const { version } = following.status;
+  await rm(at.path('site/photos'));
+  await waitFor('the version that deletes it', () => following.status.version! > version!);
+  assert.equal(withheld(), undefined);
 });
 
 test('finds changes by scanning if the system has no watches left, or sends no events', async () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingPrograms } from '../harness/programs.ts';
+import type { RunningProcess } from '../harness/running-process.ts';
 import { enableUfw, startAvahi, startFirewalld } from './daemons.ts';
 import { missingForLan } from './lan.ts';
 import { openMachines, said } from './two-machines.ts';
@@ -11,6 +12,7 @@ import { openMachines, said } from './two-machines.ts';
 const skip = missingForLan() || missingPrograms('nft', 'ufw', 'avahi-daemon');
 const COUNT_WRONG_TTL = `table inet ttl { chain output { type filter hook output priority 0;
   udp sport 5353 ip ttl != 255 counter; udp sport 5353 ip6 hoplimit != 255 counter; }; }`;
+const DROP_MDNS = 'table inet own { chain incoming { type filter hook input priority 0; udp dport 5353 drop; }; }';
 
 for (const [docked, other] of ['ab', 'ba']) {
   const role = docked === 'a' ? 'shares' : 'gets';
@@ -40,40 +42,49 @@ for (const [docked, other] of ['ab', 'ba']) {
 
 const withFirewalld = { skip: skip || missingPrograms('firewalld', 'dbus-daemon') };
 
-test(
-  'files pass in both directions between ufw and firewalld, and the named command repairs it',
-  withFirewalld,
-  async (t) => {
-    const place = await openMachines(t);
-    const [firewalld] = await Promise.all([startFirewalld(place.lan, 'a'), enableUfw(place.lan, 'b')]);
-    await using _ = firewalld;
-    const { process } = await place.share();
-    const { cause, message } = await said(process, 'mdns-blocked');
-    assert.equal(cause, 'firewall');
-    await place.gets('big.iso');
-    await process[Symbol.asyncDispose]();
+test('behind firewalld, every command names the command that opens it, and that works', withFirewalld, async (t) => {
+  const place = await openMachines(t);
+  const [firewalld] = await Promise.all([startFirewalld(place.lan, 'b'), enableUfw(place.lan, 'a')]);
+  await using _ = firewalld;
+  const other = await place.share();
+  const run = (...args: string[]) => place.run('b', ...args);
+  const own = run('share', place.path('big.iso'), '--data', place.path('own'));
+  const { cause, message } = await said(own, 'mdns-blocked');
+  assert.equal(cause, 'firewall');
+  await own[Symbol.asyncDispose]();
+  const namesCommand = (process: RunningProcess) =>
+    process.until('it names the command', () => `${process.stdout}${process.stderr}`.includes(String(message)));
 
-    const waiting = place.run('a', 'peer', '--downloads', place.path('in'));
-    await said(waiting, 'listening');
-    assert.ok((await place.run('b', 'machines').ended()).stdout.includes(`"host":"${place.lan.host('a').address}"`));
-    assert.equal(
-      JSON.parse((await place.run('a', 'status', '--peer-only').ended()).stdout).peer.networkNotice,
-      message,
-    );
-    assert.equal((await place.run('a', 'peer', '--background').ended()).stderr, `swarmkeeper: ${message}\n`);
-    await waiting[Symbol.asyncDispose]();
+  const lists = [run('contents'), run('machines')];
+  const send = run('send', place.path('big.iso'), '--to', 'all', '--key-file', place.path('key'));
+  for (const each of [...lists, send, run('get', 'big.iso', '-o', place.path('got')), run('status')]) {
+    await namesCommand(each);
+    if (lists.includes(each)) assert.equal((await each.ended()).code, 1);
+    await each[Symbol.asyncDispose]();
+  }
 
-    const back = place.run('b', 'share', place.path('big.iso'));
-    await said(back, 'seeding');
-    const get = (output: string) => place.run('a', 'get', 'big.iso', '-o', place.path(output), '--no-seed').ended();
-    const warned = await get('warned');
-    assert.deepEqual([warned.code, warned.stderr], [0, `swarmkeeper: ${message}\n`]);
+  await said(run('peer', '--downloads', place.path('in')), 'listening');
+  const notice = async () => JSON.parse((await run('status', '--peer-only').ended()).stdout).peer.networkNotice;
+  assert.equal(await waitFor('the notice', notice), message);
+  assert.equal((await run('peer', '--background').ended()).stderr, `swarmkeeper: ${message}\n`);
 
-    firewalld.run(String(message).split('run: ')[1].replaceAll('sudo ', ''));
-    const repaired = await get('repaired');
-    assert.deepEqual([repaired.code, repaired.stderr, back.stderr], [0, '', '']);
-  },
-);
+  firewalld.run(commandOf(message));
+  await waitFor('the notice to end', async () => (await notice()) === undefined);
+  await place.gets('big.iso');
+  assert.equal(other.process.stderr, '');
+});
+
+test('behind plain nftables, get ends with the command that opens it, and that works', { skip }, async (t) => {
+  const place = await openMachines(t);
+  const shell = (line: string) => place.lan.run('b', 'sh', ['-c', line]).ended();
+  await shell(`nft '${DROP_MDNS}'`);
+  await place.share();
+  const failed = place.run('b', 'get', 'big.iso', '-o', place.path('got'));
+  const { message } = await said(failed, 'error');
+  assert.equal(commandOf(message), 'nft insert rule inet own incoming udp dport 5353 accept');
+  assert.equal((await shell(commandOf(message))).code, 0);
+  await place.gets('big.iso');
+});
 
 test('a machine says that another program has port 5353, or that it may not send', { skip }, async (t) => {
   const place = await openMachines(t);
@@ -87,7 +98,7 @@ test('a machine says that another program has port 5353, or that it may not send
     ['b', /the system refuses to send multicast DNS \(EPERM\)/],
   ] as const) {
     for (const each of [place.run(host, 'contents'), place.run(host, 'machines'), place.run(host, 'get', 'x')]) {
-      await each.until('it names the cause', () => cause.test(each.stderr));
+      await each.until('it names the cause', () => cause.test(`${each.stdout}${each.stderr}`));
     }
   }
 });
@@ -109,3 +120,8 @@ test('a tracker is found through ufw, behind a router on which Avahi reflects mu
   await place.trackerLists(tracker);
   await place.gets('big.iso');
 });
+
+/** The tests run as root. */
+function commandOf(message: unknown): string {
+  return String(message).split('run: ')[1].replaceAll('sudo ', '');
+}

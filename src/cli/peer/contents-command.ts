@@ -1,6 +1,6 @@
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { defaultPeerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
-import type { CommandError } from '../command-error.ts';
+import { CommandError } from '../command-error.ts';
 import { positiveCount } from '../options/option-values.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
 import {
@@ -61,14 +61,19 @@ export function contentsCommand() {
     });
 }
 
-/** Asks the machines of this network, and finds the tracker if there is one. @throws as `trackerToAsk` */
+/** Asks the machines of this network, and finds the tracker if there is one. @throws {CommandError} MDNS_BLOCKED, or as `trackerToAsk` */
 async function survey(options: TrackerClientOptions) {
   const [{ surveyNetwork }, choice] = [await import('../../peer/control/survey-network.ts'), clusterChoice(options)];
   const memory = await trackerMemory(defaultPeerFolder(), options.group);
-  const { tracker, warnings, ...nearby } = await surveyNetwork({ ...choice, memory });
+  const { tracker, warnings, blocked, ...nearby } = await surveyNetwork({ ...choice, memory });
   for (const warning of warnings) printError(`swarmkeeper: ${warning}`);
   const found = { tracker, nearby, lastTracker: memory.trackers.at(0) };
-  if (tracker || nearby.contents.length > 0) return found;
+  if (tracker || nearby.contents.length > 0) {
+    if (blocked) printError(`swarmkeeper: ${blocked}`);
+    return found;
+  }
+  // An empty list would say that nothing is shared.
+  if (blocked) throw new CommandError('MDNS_BLOCKED', blocked);
   // The user expects something at the place that was named, and an empty list would hide that nothing answers there.
   if (choice.isChosen || choice.name !== undefined) return { ...found, tracker: await trackerToAsk(options) };
   const { localInstance } = await import('../tracker-client/local-instance.ts');

@@ -1,6 +1,7 @@
 import { type ClusterLookup, locateTracker } from '../../peer/control/locate-tracker.ts';
 import { CommandError } from '../command-error.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
+import { printError } from '../terminal/output.ts';
 
 export interface FindOptions extends ClusterLookup {
   readonly patienceMs?: number | undefined;
@@ -14,8 +15,10 @@ export interface FindOptions extends ClusterLookup {
  * @throws {TrackerError} BAD_INTERFACE if no interface can be used
  */
 export async function findTracker({ patienceMs, isBrief, ...lookup }: FindOptions): Promise<TrackerAddress> {
+  // A brief search runs beside a peer, which gives this warning itself.
+  const onBlocked = isBrief ? undefined : ({ message }: { message: string }) => printError(`swarmkeeper: ${message}`);
   try {
-    return await locateTracker(lookup, isBrief ? 'brief' : patienceMs);
+    return await locateTracker({ ...lookup, onBlocked }, isBrief ? 'brief' : patienceMs);
   } catch (cause) {
     const { code, message } = cause as Error & { code?: string };
     if (code !== 'NO_TRACKER') throw cause;

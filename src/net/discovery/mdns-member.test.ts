@@ -13,6 +13,7 @@ const STRANGER = '192.0.2.1';
 async function open() {
   const clock = new TestClock();
   const troubles: string[] = [];
+  const destinations: unknown[] = [];
   let socket: MulticastSocketOptions;
   const member = await MdnsMember.open({
     on: { address: OWN, reaches: (host) => host.startsWith('127.') },
@@ -20,10 +21,10 @@ async function open() {
     onTrouble: (trouble) => troubles.push(trouble?.cause ?? 'none'),
     scope: Scope.root({ clock }),
     network: {
-      openDetour() {},
+      filtersEcho: true,
       openMulticastSocket: async (options) => {
         socket = options;
-        return { ...options, unsent: 0, send() {}, close() {} };
+        return { ...options, unsent: 0, send: (_, to) => void destinations.push(to), close() {} };
       },
     },
   });
@@ -33,7 +34,7 @@ async function open() {
     socket.onSentToGroup!(null);
     await clock.advance(1_000);
   };
-  return { troubles, hear, sendWithoutEcho, [Symbol.dispose]: () => member.close() };
+  return { clock, destinations, troubles, hear, sendWithoutEcho, [Symbol.dispose]: () => member.close() };
 }
 
 test('the warning of a firewall ends with the first datagram from the link', async () => {
@@ -45,6 +46,16 @@ test('the warning of a firewall ends with the first datagram from the link', asy
   assert.deepEqual(troubles, ['firewall']);
   hear(NEIGHBOUR);
   assert.deepEqual(troubles, ['firewall', 'none']);
+});
+
+test('behind a firewall, it only probes the group, rarely, until it hears itself', async () => {
+  using member = await open();
+  const { clock, destinations, hear, sendWithoutEcho } = member;
+  await sendWithoutEcho();
+  await clock.advance(20_000);
+  hear(OWN);
+  await clock.advance(60_000);
+  assert.deepEqual(destinations, [undefined, undefined, undefined]);
 });
 
 test('a machine that hears only others is not taken for deaf again, until it has heard itself', async () => {

@@ -1,25 +1,27 @@
+import dns from 'dns-packet';
 import type { Scope } from '../../runtime/scope.ts';
 import { MDNS_GROUP, MDNS_IP_TTL, MDNS_IPV6_GROUP } from './dns-message.ts';
 import type { LocalInterface } from './local-interfaces.ts';
-import { BEACON, DeafNeighbours, MAX_DEAF } from './mdns-detour.ts';
-import { DEAF, type MdnsTrouble, troubleOf } from './mdns-trouble.ts';
+import { firewallTrouble, type MdnsTrouble, troubleOf } from './mdns-trouble.ts';
 import type { MulticastNetwork } from './multicast-network.ts';
-import { MAX_UNSENT_DATAGRAMS, type MulticastSocket, type MulticastSocketOptions } from './multicast-socket.ts';
+import type { MulticastSocket, MulticastSocketOptions } from './multicast-socket.ts';
 
 /**
  * Linux passes a socket its own multicast immediately, through the firewall for incoming packets. This allows for a
  * busy kernel.
  */
 const ECHO_MS = 200;
+/** How often a machine that hears nothing checks whether its firewall has been opened. */
+const PROBE_MS = 10_000;
+const PROBE = dns.encode({ type: 'query' });
+/** A peer with many contents asks for all of them in one turn. */
+const MAX_UNSENT = 1_600;
 
 export interface MdnsMemberOptions extends Pick<MulticastSocketOptions, 'onDatagram'> {
   readonly on: Pick<LocalInterface, 'address' | 'reaches'>;
-  /**
-   * With this, the member reports when it cannot send or hear, and undefined when it can. If it cannot hear, it also
-   * takes the detour of `mdns-detour.ts`.
-   */
+  /** With this, the member reports when it cannot send or hear, and undefined when it can. */
   readonly onTrouble?: ((trouble: MdnsTrouble | undefined) => void) | undefined;
-  readonly network: Pick<MulticastNetwork, 'openMulticastSocket' | 'openDetour'>;
+  readonly network: Pick<MulticastNetwork, 'openMulticastSocket' | 'filtersEcho'>;
   /** Owns its timers. */
   readonly scope: Scope;
 }
@@ -28,11 +30,10 @@ export interface MdnsMemberOptions extends Pick<MulticastSocketOptions, 'onDatag
 export class MdnsMember {
   readonly #options: MdnsMemberOptions;
   readonly #isIpv6: boolean;
-  readonly #deafNeighbours: DeafNeighbours;
   #socket: MulticastSocket | undefined;
   /** Whether anything has arrived from the group since the last datagram was sent to it. */
   #hasHeard = false;
-  /** Lasts from the time that the echo of a datagram is awaited until anything arrives. It owns the detour. */
+  /** Lasts from the time that the echo of a datagram is awaited until anything arrives. */
   #doubt: Scope | undefined;
   #isDeaf = false;
   /**
@@ -51,7 +52,7 @@ export class MdnsMember {
       port: MDNS_GROUP.port,
       host: on.address,
       ttl: MDNS_IP_TTL,
-      maxUnsent: MAX_UNSENT_DATAGRAMS * (1 + MAX_DEAF),
+      maxUnsent: MAX_UNSENT,
       onDatagram: (datagram, host, port) => member.#hear(datagram, host, port),
       onSentToGroup: (error) => member.#sent(error),
     });
@@ -61,15 +62,12 @@ export class MdnsMember {
   private constructor(options: MdnsMemberOptions) {
     this.#options = options;
     this.#isIpv6 = options.on.address.includes(':');
-    this.#deafNeighbours = new DeafNeighbours((datagram, to) => this.send(datagram, to), options.scope);
   }
 
   /** As `MulticastSocket.send`. */
   send(datagram: Uint8Array, to?: { readonly host: string; readonly port: number }): void {
     this.#socket?.send(datagram, to);
-    if (to) return;
-    this.#hasHeard = false;
-    this.#deafNeighbours.copy(datagram);
+    if (!to) this.#hasHeard = false;
   }
 
   /** Can be called twice. */
@@ -83,8 +81,7 @@ export class MdnsMember {
     const { on, onDatagram, onTrouble } = this.#options;
     const isEcho = host === on.address;
     // The system passes datagrams of all interfaces to each socket of the group.
-    const isFromLink = on.reaches(host);
-    if (isFromLink || this.#isIpv6) {
+    if (on.reaches(host) || this.#isIpv6) {
       if (isEcho || this.#isDeaf) {
         this.#lacksEcho = !isEcho;
         onTrouble?.(undefined);
@@ -92,8 +89,7 @@ export class MdnsMember {
       this.#hasHeard = true;
       this.#stopDoubting();
     }
-    if (!BEACON.equals(datagram)) onDatagram(datagram, host, port);
-    else if (isFromLink) this.#deafNeighbours.heard({ host, port });
+    onDatagram(datagram, host, port);
   }
 
   #sent(error: Error | null): void {
@@ -101,19 +97,18 @@ export class MdnsMember {
     if (!onTrouble || !this.#socket) return;
     const trouble = error && troubleOf(error);
     if (trouble) onTrouble(trouble);
-    if (error || this.#hasHeard || this.#doubt || this.#lacksEcho || !network.openDetour) return;
+    if (error || this.#hasHeard || this.#doubt || this.#lacksEcho || !network.filtersEcho) return;
     const doubt = scope.child();
     this.#doubt = doubt;
     // After a stall, the timer fires before the echo is read.
-    doubt.after(ECHO_MS, () => doubt.soon(() => this.#takeDetour(doubt))).unref();
+    doubt.after(ECHO_MS, () => doubt.soon(() => this.#reportFirewall(doubt))).unref();
   }
 
-  /** The detour lasts until anything arrives from the group: the echo of a beacon, or a datagram of a neighbour. */
-  #takeDetour(doubt: Scope): void {
-    const { on, network, onDatagram, onTrouble } = this.#options;
+  /** The trouble lasts until anything arrives from the group: the echo of a probe, or a datagram of a neighbour. */
+  #reportFirewall(doubt: Scope): void {
     this.#isDeaf = true;
-    if (!this.#isIpv6) network.openDetour?.({ host: on.address, reaches: on.reaches, onDatagram }, doubt);
-    onTrouble?.(DEAF);
+    doubt.every(PROBE_MS, () => this.send(PROBE)).unref();
+    this.#options.onTrouble?.(firewallTrouble());
   }
 
   #stopDoubting(): void {

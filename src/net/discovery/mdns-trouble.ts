@@ -1,3 +1,5 @@
+import { howToOpenMdns } from './firewall-command.ts';
+
 /** Why multicast DNS does not work on this machine. */
 export interface MdnsTrouble {
   readonly cause: 'port-taken' | 'refused' | 'firewall';
@@ -8,7 +10,6 @@ export interface MdnsTrouble {
 /** From a firewall, a sandbox, or the privacy settings of macOS. Other errors come and go with an interface. */
 const REFUSALS = ['EPERM', 'EACCES', 'EHOSTUNREACH'];
 const CONSEQUENCE = 'so this machine and its neighbours may miss each other';
-const FIREWALLD_REPAIR = 'sudo firewall-cmd --permanent --add-service=mdns && sudo firewall-cmd --reload';
 
 /** Explains an error of joining the group, or of sending to it; undefined if the user need not know. */
 export function troubleOf({ code = '' }: NodeJS.ErrnoException): MdnsTrouble | undefined {
@@ -25,8 +26,8 @@ export function troubleOf({ code = '' }: NodeJS.ErrnoException): MdnsTrouble | u
   return { cause: 'refused', message: `the system refuses to send multicast DNS (${code}), ${CONSEQUENCE}. ${repair}` };
 }
 
-/** For a machine that does not hear its own datagrams. */
-export const DEAF: MdnsTrouble = {
-  cause: 'firewall',
-  message: `the firewall of this machine drops multicast DNS (UDP port 5353), ${CONSEQUENCE}. With firewalld, run: ${FIREWALLD_REPAIR}`,
-};
+/** Explains why a machine does not hear its own datagrams. */
+export function firewallTrouble(): MdnsTrouble {
+  const message = `the firewall of this machine drops multicast DNS (UDP port 5353), so this machine and its neighbours cannot find each other. ${howToOpenMdns()}`;
+  return { cause: 'firewall', message };
+}

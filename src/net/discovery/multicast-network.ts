@@ -1,7 +1,6 @@
 import { networkInterfaces } from 'node:os';
 import { lanAddresses } from '../lan-addresses.ts';
 import { sourceTowards } from './bypassed-cards.ts';
-import { openDetour } from './mdns-detour.ts';
 import { openMulticastSocket } from './multicast-socket.ts';
 
 /** All that multicast DNS needs from the machine. A simulated machine may leave out the optional parts. */
@@ -13,8 +12,8 @@ export interface MulticastNetwork {
   readonly lanAddresses?: () => readonly string[];
   /** Looks up a route. Without it, both of two cards in one network are used. */
   readonly sourceTowards?: typeof sourceTowards;
-  /** Only for a system that passes a socket its own multicast through the firewall, so that a drop is noticed. */
-  readonly openDetour?: typeof openDetour | undefined;
+  /** True for a system that passes a socket its own multicast through the firewall, so that a drop is noticed. */
+  readonly filtersEcho?: boolean;
 }
 
 export const SYSTEM_MULTICAST: MulticastNetwork = {
@@ -22,5 +21,5 @@ export const SYSTEM_MULTICAST: MulticastNetwork = {
   openMulticastSocket,
   lanAddresses,
   sourceTowards,
-  openDetour: process.platform === 'linux' ? openDetour : undefined,
+  filtersEcho: process.platform === 'linux',
 };

@@ -23,7 +23,7 @@ const MAX_SUGGESTED = 3;
 export interface NameSources {
   readonly directory: Pick<Directory, 'find' | 'search' | 'nearbyNames'>;
   readonly cluster: Pick<PeerInfoRequester, 'tracker' | 'notice'>;
-  readonly network: Pick<Network, 'settings' | 'scope'>;
+  readonly network: Pick<Network, 'settings' | 'scope' | 'blocked'>;
 }
 
 interface Survey {
@@ -100,6 +100,9 @@ export async function withAdvice(
 ): Promise<TrackerError> {
   const nearby = error.code === 'NO_TRACKER' ? await directory.nearbyNames() : undefined;
   if (!nearby) return error;
+  if (network.blocked) {
+    return new TrackerError('NO_TRACKER', `${error.message}, but ${network.blocked.message}`, { cause: error });
+  }
   const advice = nearby.isAnswered
     ? '; `swarmkeeper contents` lists what they share.'
     : ', and none answers: is `swarmkeeper share` running, or does a firewall block UDP port 5353?';

@@ -1,5 +1,5 @@
 import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
-import { Network } from '../discovery/network/network.ts';
+import { Network, type NetworkSettings } from '../discovery/network/network.ts';
 import { PeerInfoRequester } from '../discovery/peer-info-requester.ts';
 import type { Address } from './peer-control.ts';
 
@@ -16,11 +16,16 @@ const BRIEF_GROUP_ALONE_MS = 150;
  * Finds the master as a peer does, without opening one.
  * @throws {TrackerError} NO_TRACKER if nothing answers in time; BAD_INTERFACE if no interface can be used
  */
-export async function locateTracker(lookup: ClusterLookup, patience?: SearchPatience): Promise<Address> {
+export async function locateTracker(
+  lookup: ClusterLookup & Pick<NetworkSettings, 'onBlocked'>,
+  patience?: SearchPatience,
+): Promise<Address> {
   const network = new Network(lookup);
   const groupAloneMs = patience === 'brief' ? BRIEF_GROUP_ALONE_MS : undefined;
   const requester = new PeerInfoRequester(network, { groupAloneMs, ...lookup });
   try {
+    // The search uses this socket if it is open, and only this one notices a firewall.
+    if (lookup.onBlocked) await network.mdns.ready;
     await requester.open();
     if (patience !== 'brief') return await requester.locate(patience);
     // This waits longer for a tracker that has begun to answer.

@@ -32,8 +32,7 @@ export async function surveyNetwork(lookup: ClusterLookup) {
     );
     const { tracker, notice } = requester;
     if (notice !== undefined) warnings.push(notice);
-    if (network.blocked) warnings.push(network.blocked.message);
-    return { tracker, warnings, contents, ...besideCluster(contents) };
+    return { tracker, warnings, blocked: network.blocked?.message, contents, ...besideCluster(contents) };
   } finally {
     roster.close();
     await requester.close();

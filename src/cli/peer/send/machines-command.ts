@@ -33,8 +33,14 @@ export function machinesCommand() {
       const cluster = { ...clusterChoice(options), instances: tracker && [tracker] };
       const { openPeer } = await import('../../../peer/control/open-peer.ts');
       const peer = await openPeer({ data, keeps: 'nothing', downloads: '.', cluster, host, key });
-      peer.onNotice((notice) => notice.type === 'mdns-blocked' && printError(`swarmkeeper: ${notice.message}`));
+      let blocked: string | undefined;
+      peer.onNotice((notice) => {
+        if (notice.type === 'mdns-blocked') blocked = notice.message;
+      });
       const machines = await peer.machines().finally(() => peer.close());
+      // An empty list would say that no machine runs.
+      if (blocked && machines.length === 0) throw new CommandError('MDNS_BLOCKED', blocked);
+      if (blocked) printError(`swarmkeeper: ${blocked}`);
       if (json) for (const machine of machines) printJson(machine);
       else if (machines.length > 0) for (const line of tableLines(COLUMNS, machines)) printLine(line);
       else printError('No other machine answers. Run `swarmkeeper peer` on those that you want to send to.');

@@ -47,13 +47,10 @@ export interface MdnsBlocked extends MdnsTrouble {
 }
 
 export interface NetworkSettings extends InterfaceChoice {
-  /**
-   * The trackers that the user has named. Such a peer does not depend on multicast DNS, so it neither warns nor takes a
-   * detour.
-   */
+  /** The trackers that the user has named. Such a peer does not depend on multicast DNS, so it does not warn. */
   readonly instances?: readonly PeerEndpoint[] | undefined;
   /** Is called when `Network.blocked` has a new cause. */
-  readonly onBlocked?: (blocked: MdnsBlocked) => void;
+  readonly onBlocked?: ((blocked: MdnsBlocked) => void) | undefined;
   /**
    * The cluster's multicast group. Peers with different groups do not hear each other, as they do not find each other's
    * clusters.
@@ -250,8 +247,11 @@ export class Network {
 
   readonly #troubled = (trouble: MdnsTrouble | undefined): void => {
     if (trouble?.cause === this.#blocked?.cause) return;
+    const wasDeaf = this.#blocked?.cause === 'firewall';
     this.#blocked = trouble && { type: 'mdns-blocked', ...trouble };
     if (this.#blocked) this.settings.onBlocked?.(this.#blocked);
+    // As after a sleep, neighbours have come and gone unheard.
+    else if (wasDeaf) this.#moves.emit([]);
   };
 
   /** Our groups are always IPv4. */

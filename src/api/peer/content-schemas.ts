@@ -134,6 +134,9 @@ export const PeerContentSchema = z
       description:
         'The reason as a code. FILE_EXISTS or FOLDER_EXISTS: a file or folder of the user has the same name; resume with `overwrite`, `folder` or `saveAs`',
     }),
+    filesInTheWay: z.array(z.string()).readonly().optional().meta({
+      description: "With FILE_EXISTS: the user's files that `overwrite` would replace, edited ones included",
+    }),
     stall: StallSchema.optional(),
     isPrivate: z.boolean(),
     delivery: DeliverySchema.optional(),

@@ -3,8 +3,6 @@
 // the table below. Only `--overwrite` overrules them.
 
 export type OnEdit =
-  /** The published bytes replace an edit from before this run, and the command names the file. */
-  | 'restore'
   /** The download pauses until the user decides. */
   | 'pause'
   /** The edited file gets another name, and the published one takes its place. */
@@ -26,9 +24,8 @@ export interface FilePolicy {
 }
 
 export const FILE_POLICIES = {
-  get: { onEdit: 'restore', onReplaced: 'refuse' },
-  /** Also for an update or a delivery that finds no earlier version, and for a folder that was followed. */
-  'get --background': { onEdit: 'pause', onReplaced: 'refuse' },
+  /** Also for an update or a delivery that finds no earlier version. */
+  get: { onEdit: 'pause', onReplaced: 'refuse' },
   'get --update': { onEdit: 'rename', onReplaced: 'discard' },
   'get --follow': { onEdit: 'keep', onReplaced: 'discard' },
   /** Two URLs of one command must not end at the same path. */

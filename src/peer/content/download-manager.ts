@@ -378,8 +378,7 @@ export class DownloadManager implements ContentHost {
   }
 
   #defaultOnEdit(isRequested: boolean): OnEdit {
-    if (!this.#options.remembers) return FILE_POLICIES.get.onEdit;
-    return FILE_POLICIES[isRequested ? 'get --background' : 'peer'].onEdit;
+    return FILE_POLICIES[isRequested || !this.#options.remembers ? 'get' : 'peer'].onEdit;
   }
 
   async #openFiles({ sha1, scope, versions }: PeerContent, options: AddOptions): Promise<OpenContent | undefined> {

@@ -134,6 +134,11 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#download && problemOf(this.#loop.state)?.code;
   }
 
+  /** The absolute paths of the user's files that stop it, and that `overwrite` would replace. */
+  get filesInTheWay(): string[] | undefined {
+    return problemOf(this.#loop.state)?.paths?.map((path) => join(this.folder, path));
+  }
+
   /** Why it makes no progress, although it is neither paused nor complete. */
   get stall(): ContentStall | undefined {
     return this.stalls.current;

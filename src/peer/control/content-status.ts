@@ -47,7 +47,7 @@ export function contentStatus(
   receipt?: Receipt,
 ): ContentStatus {
   const { id, update, kept, publicIn, copies, following, delivery } = ofEntry;
-  const { version, sharedPath } = content;
+  const { version, sharedPath, filesInTheWay } = content;
   const { sha1, name, size, folder, savedAs, state, reason, reasonCode, isPrivate, download, announcing } = content;
   const now = download?.now() ?? 0;
   const { judge, filler, picker, connections } = download?.transfer ?? {};
@@ -68,6 +68,7 @@ export function contentStatus(
     reason: reason ?? null,
     reasonCode: reasonCode ?? null,
     ...(content.isPreview && content.hasTorrent && { awaitsChoice: true }),
+    ...(filesInTheWay && { filesInTheWay }),
     ...(content.stall && { stall: content.stall }),
     isPrivate,
     ...(sharedPath !== undefined && { isShared: true }),

@@ -32,9 +32,7 @@ export type ContentNotice =
   /** Names that the disk cannot store were changed. */
   | { readonly type: 'renamed'; readonly files: readonly RenamedPath[] }
   /** A web seed fails, lacks these files, or has another version of them. Or the `xs=` of a magnet link fails. */
-  | { readonly type: 'web seed'; readonly url: string; readonly message: string; readonly files: readonly string[] }
-  /** An edited file gets its original bytes back. None of them has been replaced yet. */
-  | { readonly type: 'restoring'; readonly path: string };
+  | { readonly type: 'web seed'; readonly url: string; readonly message: string; readonly files: readonly string[] };
 
 /**
  * The details of one content of a peer in this process, as plain data. Methods about pieces and files throw {PeerError} NOT_NOW until
@@ -100,18 +98,9 @@ export class LocalContent {
     return files.map(({ torrentPath, path }) => ({ from: torrentPath.join('/'), path: join(folder, ...path) }));
   }
 
-  /** Calls the listener with later notices, and with the restored files and the problems of web seeds so far. */
+  /** Calls the listener with later notices, and with the problems of web seeds so far. */
   onNotice(listener: (notice: ContentNotice) => void): void {
     const content = this.#content;
-    const told = new Set<string>();
-    const tellRestored = () => {
-      for (const file of content.download?.restored ?? []) {
-        const path = join(content.folder, ...file.path);
-        if (told.has(path)) continue;
-        told.add(path);
-        listener({ type: 'restoring', path });
-      }
-    };
     let areNamesTold = false;
     const tellRenamed = () => {
       if (areNamesTold || !content.download) return;
@@ -123,10 +112,8 @@ export class LocalContent {
       tellRenamed();
       if (event.type === 'refused' || event.type === 'web seed') listener(event);
       if (event.type === 'fault') listener({ ...event, peer: formatEndpoint(event.peer) });
-      tellRestored();
     });
     tellRenamed();
-    tellRestored();
     for (const problem of content.webProblems) listener({ type: 'web seed', ...problem });
   }
 

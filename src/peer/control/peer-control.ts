@@ -102,6 +102,8 @@ export interface ContentStatus {
   readonly reason: string | null;
   /** FILE_EXISTS and FOLDER_EXISTS mean that something of the user is in the way; see `ResumeOptions`. */
   readonly reasonCode: string | null;
+  /** With FILE_EXISTS: the absolute paths of your files that `overwrite` would replace, edited ones included. */
+  readonly filesInTheWay?: readonly string[] | undefined;
   /** Only after ten seconds without progress, and not while it is paused or complete. */
   readonly stall?: Stall | undefined;
   readonly isPrivate: boolean;

@@ -7,7 +7,7 @@ import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { fileFilter } from '../base/file-filter.ts';
-import { FILE_POLICIES, type OnEdit } from '../base/file-policy.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import { withAdvice, withGuesses } from '../content/missing-name.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
@@ -69,7 +69,7 @@ interface Request extends LocalGetOptions {
   readonly scope: Scope;
   readonly signal: AbortSignal;
   /** See `UserMemory.take`. */
-  readonly take: (asked: Asked) => Promise<boolean | undefined>;
+  readonly take: (asked: Asked) => Promise<void>;
 }
 
 interface Started extends Pick<StartedDownload, 'id' | 'sha1' | 'hope' | 'publisher'> {
@@ -113,13 +113,11 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   };
   const lookUp = () => lookUpIn(peer.discovery.directory);
   const guessing = withGuesses(peer.discovery, isUpdate ? undefined : request.onWaiting);
-  let onEdit: OnEdit | undefined;
   const find = async () => {
     const found = await (request.isRepeated ? lookUp() : lookUpIn(guessing));
     const name = saveAs ?? found.saveAs ?? (found.metainfo && visibleName(found.name!));
     const sha1 = formatInfoHash(found.infoHash);
-    const isTaken = await request.take({ folder, sha1, savedAs: isUpdate ? name : undefined });
-    if (isTaken || (await wasFollowed(peer, sha1))) onEdit = FILE_POLICIES['get --background'].onEdit;
+    await request.take({ folder, sha1, savedAs: isUpdate ? name : undefined });
     return found;
   };
   const asked = { text, find, folder, peers, publisher, isAtomic, isFollowed, saveAs, signal };
@@ -130,7 +128,6 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   // Without patterns, also download the files that an earlier run left out.
   const choices = {
     ...choicesOf(request),
-    onEdit,
     wants: files ? fileFilter(files) : () => true,
   };
   const start = request.paused ? 'paused' : request.preview ? 'preview' : 'run';
@@ -233,12 +230,6 @@ async function continued(peer: Peer, request: Request, text: string, id: string)
     isAtomic,
     ...FILE_POLICIES['get --follow'],
   });
-}
-
-/** Users work in a followed folder, so a plain `get` must not restore its published bytes. */
-async function wasFollowed({ manager, paths }: Peer, sha1: string): Promise<boolean> {
-  const { folder, savedAs } = (await manager.storage.storedVersion(sha1)) ?? {};
-  return folder !== undefined && savedAs !== undefined && paths.at({ folder, savedAs }).saved?.requests !== undefined;
 }
 
 /** A peer has each content only once. @throws {PeerError} SHARED, ELSEWHERE */

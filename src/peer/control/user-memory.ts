@@ -75,12 +75,11 @@ export class UserMemory {
 
   /**
    * Keeps the other peers away from a download, and takes over what they know about it.
-   * @returns whether it has left the background peer, which never replaces an edit unasked
    * @throws {PeerError} IN_USE, IN_BACKGROUND, ELSEWHERE; {@link StorageError}
    */
-  async take(asked: Asked, warn: (message: string) => void): Promise<boolean> {
+  async take(asked: Asked, warn: (message: string) => void): Promise<void> {
     const { data, keeps } = this.#options;
-    if (keeps === 'nothing') return false;
+    if (keeps === 'nothing') return;
     const folder = realFolder(asked.folder);
     const spellings = [...new Set([asked.folder, folder])];
     const others = this.#isBackground ? spellings.map((each) => downloadsFolder(data, each)) : [lastingFolder(data)];
@@ -94,7 +93,7 @@ export class UserMemory {
       name ? join(folder, name) : [],
     );
     this.#scope.signal.throwIfAborted();
-    if (names.length === 0) return false;
+    if (names.length === 0) return;
     const path = join(asked.folder, found?.name ?? asked.savedAs ?? asked.name ?? asked.sha1!);
     this.#changes ??= this.#watch();
     const other = this.#openNote().reserve(names.join(), names);
@@ -104,7 +103,7 @@ export class UserMemory {
       throw new PeerError('IN_USE', `${who} has ${path}; stop that command first, or choose another folder`);
     }
     this.#reservations.add(names.join());
-    if (from === undefined) return false;
+    if (from === undefined) return;
     // Few downloads ever move.
     const { moveDownload, prepareMove } = await import('../store/move-download.ts');
     const lock = this.#isBackground ? undefined : await lockBackground(from, path, this.#scope);
@@ -116,9 +115,7 @@ export class UserMemory {
       const download = look(from);
       const isTaken = download !== undefined && this.#move(moveDownload, download, from, asked, keepsRows);
       if (isTaken) await this.#takeRequests(download, from, asked.folder);
-      if (!isTaken || !lock) return false;
-      warn(`${path} leaves your background peer; \`get --background\` hands it back`);
-      return true;
+      if (isTaken && lock) warn(`${path} leaves your background peer; \`get --background\` hands it back`);
     } finally {
       lock?.release();
     }

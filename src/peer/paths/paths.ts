@@ -121,7 +121,7 @@ export class Paths {
       if (contents.get(sha1)) this.entries.join(sha1, entry);
       await entry.loop.run(() => entry.versions.takeOver({ ...wanted, metainfo }, options));
     };
-    const choices = { ...options.choices, onEdit: FILE_POLICIES['get --background'].onEdit };
+    const choices = { ...options.choices, onEdit: FILE_POLICIES.get.onEdit };
     const pendingUpdate = pendingUpdateOf(folder, wanted, options);
     try {
       return await contents.download(wanted, { ...options, folder, choices, beforeOpening, pendingUpdate });
@@ -172,7 +172,7 @@ export class Paths {
       throw new UpdateError('IN_USE', `an update replaces ${path}; wait for it, or remove ${next}`);
     }
     // The end of a pause does not ask for the files that the user has modified.
-    const isAsked = contents.get(sha1)?.isPausedByHand === false && !options.keepEdits;
+    const isAsked = options.overwrite || (contents.get(sha1)?.isPausedByHand === false && !options.keepEdits);
     await contents.resume(sha1, options);
     if (isAsked) await contents.get(sha1)?.restore(options.overwrite);
   }

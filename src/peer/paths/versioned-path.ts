@@ -173,7 +173,7 @@ export class VersionedPath {
   /** Adds a content at this path. Outside an update, it replaces nothing. */
   download(wanted: WantedContent, options: Partial<UpdateOptions> = {}): Promise<PeerContent> {
     const { folder, savedAs: saveAs } = this.place;
-    const choices = { ...options.choices, onEdit: options.choices?.onEdit ?? FILE_POLICIES['get --background'].onEdit };
+    const choices = { onEdit: FILE_POLICIES.get.onEdit, ...options.choices };
     return this.#parts.contents.download({ ...wanted, saveAs }, { ...options, folder, place: this.place, choices });
   }
 

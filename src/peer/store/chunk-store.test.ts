@@ -229,7 +229,7 @@ describe('The chunk store', () => {
           const last = place.open();
           assert.ok(checkAll(last, place).length > 0);
           assert.deepEqual(last.deletable(), []);
-          assert.throws(() => last.claim(false, 'pause'), isInTheWay);
+          assert.throws(() => last.claim(), isInTheWay);
           assert.deepEqual(place.files.content(['content']), edited);
         }
       });
@@ -247,7 +247,7 @@ describe('The chunk store', () => {
       const second = place.open();
       checkAll(second, place);
       assert.deepEqual([...second.have], [1, 2, 3, 4]);
-      assert.throws(() => second.claim(false, 'pause'), isInTheWay);
+      assert.throws(() => second.claim(), isInTheWay);
     });
 
     it(`resumes a download after a ${stop} if only the times of its file were changed`, (t) => {
@@ -261,14 +261,14 @@ describe('The chunk store', () => {
         touch();
         const store = place.open();
         checkAll(store, place);
-        store.claim(false, 'pause');
+        store.claim();
         touch();
         store.put(piece, place.content.piece(piece));
         if (stop === 'clean stop') store.close();
       }
       const last = place.open();
       checkAll(last, place);
-      last.claim(false, 'pause');
+      last.claim();
       putAll(last, place);
       last.flush();
       assert.deepEqual(place.files.content(['content']), place.content.bytes);
@@ -286,7 +286,7 @@ describe('The chunk store', () => {
     place.open().close();
     const last = place.open();
     checkAll(last, place);
-    last.claim(false, 'pause');
+    last.claim();
     assert.deepEqual([...last.have], [0, 1, 2]);
   });
 
@@ -306,7 +306,7 @@ describe('The chunk store', () => {
       place.files.place(['content'], place.content.bytes.with(3, place.content.bytes[3] ^ 1));
       const next = place.open();
       checkAll(next, place);
-      assert.throws(() => next.claim(false, 'pause'), isInTheWay);
+      assert.throws(() => next.claim(), isInTheWay);
     }
   });
 

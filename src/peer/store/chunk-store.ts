@@ -6,7 +6,6 @@ import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
-import type { OnEdit } from '../base/file-policy.ts';
 import { type FileLayer, timesOf } from '../disk/file-layer.ts';
 import { haveSameState, type StateTable, statesOfRuns } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
@@ -83,7 +82,6 @@ export class ChunkStore {
   readonly #groupBytes: number;
   readonly #parts: StoreParts;
   readonly #writer: ChunkWriter;
-  #restored: readonly number[] = [];
   /** Indexes of the files that the user does not want. */
   #unwanted: Bitfield;
   /** Indexes of the files that were looked at when it was opened, because they were not carried. */
@@ -150,11 +148,6 @@ export class ChunkStore {
     }
   }
 
-  /** Indexes of the edited files that the last `claim` allowed to get their original bytes back. */
-  get restored(): readonly number[] {
-    return this.#restored;
-  }
-
   /** True if all chunks are durable, and there is no edit to judge, no part to rename and no empty file to create. */
   get isSettled(): boolean {
     const { info, rows, own, edits } = this.#parts;
@@ -204,29 +197,27 @@ export class ChunkStore {
   /**
    * Checks that all missing chunks may be written. Call it before the download starts, once no chunk is doubtful.
    * Changes nothing if a file is in the way. `PossibleCopies` are judged later, by `put`.
-   * @param overwrite allows replacing the user's files. Each one stays until its replacement is complete, and its
-   *   correct chunks are copied
-   * @param onEdit unless it is `restore`, edited files count as the user's
+   * @param overwrite allows replacing the user's files, which include edited ones. Each one stays until its
+   *   replacement is complete, and its correct chunks are copied
    * @returns chunks that are lost with the replaced files
    * @throws {FileError} as `surveyFiles`; {@link LostChunksError}
    */
-  claim(overwrite = false, onEdit: OnEdit = 'restore'): number[] {
+  claim(overwrite = false): number[] {
     const { own, edits, finalNames, isSequential, isWanted } = this.#parts;
     // The user may still restore a shared file that was changed. It is in the way only once a chunk for it arrives.
     if (own.isShared && !overwrite) return [];
-    const { ours, restored, replaced, dropped } = surveyFiles(this.#parts, this.#wanted, overwrite, onEdit);
+    const { ours, replaced, dropped } = surveyFiles(this.#parts, this.#wanted, overwrite);
     edits.unfinish();
     if (overwrite) own.mayCreate = true;
     const lost = replaceFiles(this.#parts, this.#writer, replaced, dropped);
     for (const index of ours) {
       if (overwrite && isWanted(index)) edits.forget(index);
-      edits.overrule(index, onEdit);
+      edits.overrule(index);
       this.#writer.makeReady(index);
       const isNamedNow = isSequential && isWanted(index) && this.names.isPart(index) && !finalNames.isGivenUp(index);
       if (isNamedNow && finalNames.databaseWith(index).length === 0 && !edits.lookAt(index)) finalNames.take(index);
     }
     if (this.isGroupFull) this.flush();
-    this.#restored = restored;
     return lost;
   }
 
@@ -270,7 +261,7 @@ export class ChunkStore {
       return true;
     }
     if (!rows.saved.has(piece)) return false;
-    for (const { file } of this.#writer.spansOf(piece)) edits.lostChunk(file);
+    edits.lostChunk(Array.from(this.#writer.spansOf(piece), ({ file }) => file));
     rows.drop([piece]);
     return false;
   }

@@ -1,12 +1,11 @@
 import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../base/bitfield.ts';
-import type { OnEdit } from '../base/file-policy.ts';
 import { knownZeros } from '../base/zeros.ts';
-import { isSameState } from '../disk/file-layer.ts';
+import { FileError, isSameState } from '../disk/file-layer.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
 import { endGroup } from './end-group.ts';
-import { changeError } from './ownership/sealed-files.ts';
+import { InTheWayError } from './ownership/in-the-way.ts';
 import { isZeroPiece } from './piece-hash.ts';
 
 // What must happen to the existing files of a content before its missing chunks can be written.
@@ -18,60 +17,79 @@ const COPY_BYTES = 4 * 1024 * 1024;
 export interface Survey {
   /** Unfinished files that may be written to. */
   readonly ours: number[];
-  /** Those of `ours` whose edits will be replaced with the original bytes. */
-  readonly restored: number[];
   /** Files that stay under their names until a part replaces them. */
   readonly replaced: number[];
   /** Files of the user under a temporary name, which are deleted when their first chunk arrives. */
   readonly dropped: number[];
 }
 
+/** What `surveyFile` has found at the path of one file. */
+type Finding = ReturnType<StoreParts['own']['survey']> | 'complete';
+
 /**
- * Finds out what to do with each file. Changes no file. `ClaimChoices` explains the last two parameters.
+ * Finds out what to do with each file. Changes no file.
  * @param wanted chunks that will be downloaded if they are missing
- * @throws {FileError} FILE_EXISTS or FOLDER_EXISTS, for the first of the user's files that is in the way; CHANGED for a file
- * that was edited while the store was open, because nobody has asked to restore it
+ * @param overwrite see `ClaimChoices`
+ * @throws {InTheWayError} for the user's files that are in the way; {@link FileError} FOLDER_EXISTS
  */
-export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: boolean, onEdit: OnEdit): Survey {
-  const { info, files, names, rows, own, edits, finalNames, possibleCopies } = store;
-  const survey: Survey = { ours: [], restored: [], replaced: [], dropped: [] };
+export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: boolean): Survey {
+  const { info, names, own, edits, finalNames, possibleCopies } = store;
+  const survey: Survey = { ours: [], replaced: [], dropped: [] };
   possibleCopies.clear();
   if (own.isAbsent()) return survey;
   const missing: number[] = [];
+  const obstacles: FileError[] = [];
   let unverified: number | undefined;
   for (const index of info.files.stored()) {
-    const length = info.files.lengthOf(index);
-    // Opening the store finds only the parts that have bytes.
-    if (length === 0 && store.isWanted(index) && !names.isPart(index)) finalNames.locate(index);
-    const pieces = piecesOf(info, index);
     const isWanted = store.isWanted(index);
-    const isPart = names.isPart(index);
-    if (!isWanted && !pieces.some((piece) => wanted.has(piece))) continue;
-    if (isPart && isWanted) finalNames.requireFree(index, overwrite);
-    if (length > 0 && pieces.every((piece) => rows.have.has(piece)) && !own.isGivenUp(index)) {
-      edits.judged(index);
-      continue;
+    // Opening the store finds only the parts that have bytes.
+    if (info.files.lengthOf(index) === 0 && isWanted && !names.isPart(index)) finalNames.locate(index);
+    if (!isWanted && !piecesOf(info, index).some((piece) => wanted.has(piece))) continue;
+    try {
+      const found = surveyFile(store, index, overwrite);
+      if (found === 'free') missing.push(index);
+      else if (found === 'possible copy') unverified ??= index;
+      else if (found === 'given up') (names.isPart(index) ? survey.dropped : survey.replaced).push(index);
+      else if (found === 'ours') survey.ours.push(index);
+    } catch (error) {
+      if (!(error instanceof FileError) || error.code !== 'FILE_EXISTS') throw error;
+      obstacles.push(error);
     }
-    edits.lookAtNumbered(index);
-    // Unverified bytes in a part are usually from a write that was cut off. The arriving chunk will tell.
-    const isLeftToGuard = isPart && onEdit !== 'restore' && !overwrite && edits.isGuarded(index);
-    const hasEdit = isLeftToGuard ? edits.isSpoiled(index) : edits.hasOtherBytes(index);
-    const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(index)));
-    if (hasEdit && (onEdit !== 'restore' || (mayReplace && !isPart))) own.giveBack(index);
-    const found = own.survey(index, mayReplace, isWanted, () => possibleCopies.admit(index));
-    if (found === 'free') missing.push(index);
-    else if (found === 'possible copy') unverified ??= index;
-    else if (found === 'given up') (isPart ? survey.dropped : survey.replaced).push(index);
-    else {
-      if (hasEdit && !overwrite && edits.isFromThisRun(index)) {
-        throw changeError(names.path(index), files.stat(names.path(index)));
-      }
-      survey.ours.push(index);
-      if (hasEdit) survey.restored.push(index);
-    }
+  }
+  if (obstacles.length > 0) {
+    // `--overwrite` would replace these too, before anything has shown whether they are edited.
+    const undecided = info.files.where((index) => possibleCopies.has(index) && edits.isProtected(index));
+    throw new InTheWayError([
+      ...obstacles,
+      ...undecided.filter(store.isWanted).map((index) => own.editError(index, true)),
+    ]);
   }
   own.requireOwnFolder(missing, (index) => info.files.isStored(index) && store.isWanted(index), unverified);
   return survey;
+}
+
+/** @throws {FileError} FILE_EXISTS or FOLDER_EXISTS if the file is in the way */
+function surveyFile(store: StoreParts, index: number, overwrite: boolean): Finding {
+  const { info, names, rows, own, edits, finalNames, possibleCopies } = store;
+  const isWanted = store.isWanted(index);
+  const isPart = names.isPart(index);
+  if (isPart && isWanted) finalNames.requireFree(index, overwrite);
+  const hasAllChunks = info.files.lengthOf(index) > 0 && piecesOf(info, index).every((piece) => rows.have.has(piece));
+  if (hasAllChunks && !own.isGivenUp(index)) {
+    edits.judged(index);
+    return 'complete';
+  }
+  edits.lookAtNumbered(index);
+  const isProtected = edits.isProtected(index);
+  // Unverified bytes in a part are usually from a write that was cut off. The arriving chunk will tell.
+  const isLeftToGuard = isPart && !overwrite && edits.isGuarded(index);
+  if (isProtected || (!isLeftToGuard && edits.hasOtherBytes(index))) own.giveBack(index);
+  const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(index)));
+  if (isProtected && !mayReplace && !own.isGivenUp(index)) {
+    if (possibleCopies.admit(index)) return 'possible copy';
+    throw own.editError(index, isWanted);
+  }
+  return own.survey(index, mayReplace, isWanted, () => possibleCopies.admit(index));
 }
 
 /**

@@ -83,7 +83,7 @@ function run(folder: string, dataFolder: string, files: FileLayer, way: Way, fau
 function download(store: ChunkStore, applied: AppliedManifest, permission: { overwrite: boolean }): void {
   for (const piece of [...store.doubtful]) store.checked(piece, isRight(store, piece));
   atOnce(applied.prepare());
-  store.claim(permission.overwrite, 'pause');
+  store.claim(permission.overwrite);
   permission.overwrite = false;
   for (let piece = 0; piece < info.pieceCount; piece++) store.put(piece, bytesOf(piece));
   store.flush();

@@ -264,7 +264,7 @@ describe("A user's file under the final name", { concurrency: true }, () => {
     download.putAll();
     linkSync(join(download.folder, 'content'), join(download.folder, ...download.store.names.partPath(0)));
     download.restart();
-    download.store.claim(false, 'pause');
+    download.store.claim();
     assert.deepEqual([readdirSync(download.folder), download.store.have.isFull], [['content'], true]);
   });
 });

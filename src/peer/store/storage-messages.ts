@@ -2,7 +2,6 @@ import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { LogSettings } from '../../runtime/logger.ts';
 import type { Bitfield } from '../base/bitfield.ts';
-import type { OnEdit } from '../base/file-policy.ts';
 import type { SentBytes } from '../base/zeros.ts';
 import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FileCopies } from '../disk/file-layer.ts';
@@ -205,10 +204,8 @@ export interface UserModified {
 }
 
 export interface ClaimChoices {
-  /** Allows replacing the user's files that are in the way. */
+  /** Allows replacing the user's files that are in the way, which include edited ones. */
   readonly overwrite?: boolean;
-  /** Default: `restore`. With any other, an edited file is in the way too. */
-  readonly onEdit?: OnEdit;
   /** False leaves a finished download as the user has made it. By default, its missing chunks are wanted again. */
   readonly isAsked?: boolean;
   /** Creates the links and empty folders that a finished folder has lost. */
@@ -220,8 +217,6 @@ export interface ClaimedFiles {
   readonly userModified?: UserModified | undefined;
   /** Chunks that are lost with replaced files. */
   readonly lost: readonly number[];
-  /** Indexes of the files whose edits the download will replace with the original bytes. */
-  readonly restored: readonly number[];
 }
 
 export interface OpenedContent extends FoundChunks {
@@ -277,12 +272,15 @@ export class StoreError extends CodedError {
   override readonly name = 'StoreError';
   /** With CHUNKS_LOST: the chunks that must be downloaded again. */
   readonly pieces: readonly number[];
+  /** See `InTheWayError`. */
+  readonly paths: readonly string[] | undefined;
   /** True if it happened before the call that reports it. Its cause may be gone by now. */
   readonly isDeferred: boolean;
 
-  constructor({ code = 'STORE_FAILED', message, pieces = [], isDeferred = false }: StoreFailure) {
+  constructor({ code = 'STORE_FAILED', message, pieces = [], paths, isDeferred = false }: StoreFailure) {
     super(code, message);
     this.pieces = pieces;
+    this.paths = paths;
     this.isDeferred = isDeferred;
   }
 }
@@ -291,6 +289,7 @@ interface StoreFailure {
   readonly code?: string;
   readonly message: string;
   readonly pieces?: readonly number[];
+  readonly paths?: readonly string[] | undefined;
   readonly isDeferred?: boolean;
 }
 

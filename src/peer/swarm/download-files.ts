@@ -2,10 +2,8 @@
 // one at a time. They throw `StoreError`.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ContentFile } from '../../bittorrent/files/file-table.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
-import type { OnEdit } from '../base/file-policy.ts';
 import type { Storage } from '../store/storage.ts';
 import type { FileConditions, FileSurvey, StoreError, UserModified } from '../store/storage-messages.ts';
 import type { DownloadOptions } from './download-options.ts';
@@ -22,11 +20,9 @@ export interface FilesOwner extends Pick<DownloadStatus, 'info' | 'picker' | 'is
 export class DownloadFiles {
   readonly #owner: FilesOwner;
   readonly #storage: Storage;
-  readonly #onEdit: OnEdit;
   #unwanted: Bitfield;
   /** The choice that the store has. */
   #savedUnwanted: Bitfield;
-  #restored: readonly ContentFile[] = [];
   /** Undefined unless the files are left to the user: the download is finished, or is an update that leaves edits. */
   #userModified: UserModified | undefined;
   /** True from a request of the user until all wanted files are there. */
@@ -42,7 +38,6 @@ export class DownloadFiles {
   constructor(owner: FilesOwner, { storage, choices, onEdit, unwanted }: DownloadOptions) {
     this.#owner = owner;
     this.#storage = storage;
-    this.#onEdit = onEdit;
     this.#isAsked = onEdit !== 'keep';
     this.#overwrite = choices?.overwrite ?? false;
     this.#unwanted = unwanted;
@@ -52,10 +47,6 @@ export class DownloadFiles {
 
   get unwanted(): Bitfield {
     return this.#unwanted;
-  }
-
-  get restored(): readonly ContentFile[] {
-    return this.#restored;
   }
 
   get userModified(): UserModified['files'] {
@@ -139,20 +130,18 @@ export class DownloadFiles {
 
   /** Makes sure that missing pieces can be written without damaging a user's file. */
   async claim(): Promise<void> {
-    const { sha1, info, picker } = this.#owner;
+    const { sha1, picker } = this.#owner;
     const choices = {
       overwrite: this.#overwrite,
-      onEdit: this.#onEdit,
       isAsked: this.#isAsked,
       restoresTree: this.#restoresTree,
     };
     this.#restoresTree = false;
     try {
-      const { lost, restored, userModified } = await this.#storage.claim(sha1, choices);
+      const { lost, userModified } = await this.#storage.claim(sha1, choices);
       // An update that leaves edits does so whoever has asked for it.
       if (userModified && choices.isAsked) this.#isAsked = false;
       this.#setUserModified(userModified);
-      this.#restored = restored.map((index) => info.files.at(index));
       // The user agreed to replace these files only, not any that appear later.
       if (choices.overwrite) this.#overwrite = false;
       if (lost.length > 0) this.#owner.lost(lost);

@@ -15,6 +15,8 @@ export interface Problem {
   readonly message: string;
   /** For programs: a `FileErrorCode`, or another code of the peer. */
   readonly code?: string | undefined;
+  /** With FILE_EXISTS, if they are known: all files in the way, relative to the download folder. */
+  readonly paths?: readonly string[] | undefined;
 }
 
 /** The content, as its download sees it. It owns the state. */

@@ -179,13 +179,6 @@ export class Download implements DownloadStatus {
     return this.content.reasonCode;
   }
 
-  /**
-   * Files that were edited since they were downloaded, and get their original bytes back. Known once hashing is over.
-   */
-  get restored(): readonly ContentFile[] {
-    return this.files.restored;
-  }
-
   /** The files that the user has moved, deleted or edited since the download was finished. */
   get userModified(): UserModified['files'] {
     return this.files.userModified;

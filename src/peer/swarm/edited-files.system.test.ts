@@ -171,24 +171,19 @@ describe('An edit to a file of an incomplete download', { concurrency: 8 }, () =
     await assertStopped(at, 'CHANGED', 'a');
   });
 
-  for (const [remembers, code] of [
-    [false, 'CHANGED'],
-    [true, 'FILE_EXISTS'],
-  ] as const) {
-    it(`is found at the end if nobody reads it, and not overwritten: ${code}`, async (t) => {
-      const at = await begun(t, content, { remembers });
-      await edit(at, 'a', 0);
-      await offerAll(at);
-      await assertStopped(at, code, 'a');
-      assert.ok(hasNote(at, 'a'));
-    });
-  }
+  it('is found at the end if nobody reads it, and not overwritten', async (t) => {
+    const at = await begun(t);
+    await edit(at, 'a', 0);
+    await offerAll(at);
+    await assertStopped(at, 'FILE_EXISTS', 'a');
+    assert.ok(hasNote(at, 'a'));
+  });
 
   it('is found at the end even if it only wrote zeros, which look like a gap', async (t) => {
     const at = await begun(t);
     writeFileSync(pathOf(at, 'a'), new Uint8Array(PIECE), { flag: 'r+' });
     await offerAll(at);
-    await assertStopped(at, 'CHANGED', 'a');
+    await assertStopped(at, 'FILE_EXISTS', 'a');
   });
 
   it('is found at the end if it appended bytes, although all pieces are correct', async (t) => {
@@ -207,24 +202,17 @@ describe('An edit to a file of an incomplete download', { concurrency: 8 }, () =
     await until('the file is missed', () => !at.download.have.has(0) && at.download.state === 'downloading');
     await edit(at, 'b', 3 * PIECE);
     await offerAll(at);
-    await assertStopped(at, 'CHANGED', 'b');
+    await assertStopped(at, 'FILE_EXISTS', 'b');
   });
 
-  it('is kept by the next run if that keeps edits, and otherwise restored with a report', async (t) => {
+  it('is kept by the next run', async (t) => {
     for (const remembers of [true, false]) {
       const first = await begun(t);
       await edit(first, 'a', 2 * PIECE);
       await first.manager.close();
       const at = await scene(t, content, { folder: first.folder, remembers });
-      if (remembers) {
-        await offerAll(at);
-        await assertStopped(at, 'FILE_EXISTS', 'a');
-        assert.ok(hasNote(at, 'a'));
-      } else {
-        assert.deepEqual(at.download.restored, [at.download.info.files.at(0)]);
-        await offerAll(at);
-        await at.finished();
-      }
+      await assertStopped(at, 'FILE_EXISTS', 'a');
+      assert.ok(hasNote(at, 'a'));
     }
   });
 });
@@ -238,7 +226,7 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
     assert.deepEqual(await request(at, 3), Buffer.from(content.piece(3)));
     await offerAll(at);
     await at.finished();
-    assert.deepEqual([at.download.connections.downMeter.total, at.download.restored], [content.info.size, []]);
+    assert.equal(at.download.connections.downMeter.total, content.info.size);
   });
 
   it('is hashed to the end if its times changed, even if the download is asked twice to finish', async (t) => {

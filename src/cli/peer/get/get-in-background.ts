@@ -122,6 +122,8 @@ async function handOver(
   const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
   if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);
   if (content.state === 'paused') await peer.resume(id, { overwrite: options.overwrite });
+  // The end of a pause does not ask for the files that the user has moved or edited, but this command does.
+  if (content.state === 'paused' && !hasFailed(content) && !content.following) await peer.resume(id);
   const isUnchecked =
     options.publisher !== undefined && !(await isFromPublisher(download, options.publisher, Scope.root()));
   content = await peer.status(id);

@@ -5,6 +5,7 @@ import { pathOf } from '../../../peer/control/completion.ts';
 import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes, formatSaving, resultLines } from '../../terminal/table.ts';
+import { inTheWayLines } from '../view/in-the-way-lines.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
@@ -84,6 +85,9 @@ export function tellMissing(content: ContentStatus, view: TransferView): void {
 }
 
 /** Tells programs that a problem has stopped a download. */
-export function tellPaused({ id, sha1, reason, reasonCode }: ContentStatus, view: TransferView): void {
-  view.say([], { event: 'paused', id, sha1, reason, code: reasonCode ?? undefined });
+export function tellPaused(content: ContentStatus, view: TransferView): void {
+  const { id, sha1, reason, reasonCode, filesInTheWay: files } = content;
+  const [first, ...more] = inTheWayLines(content);
+  if (first) view.warn(first, ...more);
+  view.say([], { event: 'paused', id, sha1, reason, code: reasonCode ?? undefined, files });
 }

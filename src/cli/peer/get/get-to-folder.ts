@@ -16,6 +16,7 @@ import { allOrReport, tellFailure } from '../all-or-report.ts';
 import type { FollowingView } from '../following/following-view.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerSettings } from '../peer-settings.ts';
+import { itOrThem } from '../view/in-the-way-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { choicesOf, type GetOptions, optionsForEach } from './get-choices.ts';
@@ -232,7 +233,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   WRONG_DIGEST: '',
   NOT_A_TORRENT: '',
   IN_USE: '',
-  CHANGED: ', or move it away to keep your version. The same command downloads the original again',
+  CHANGED: ', move it away, or replace it with --overwrite',
 };
 
 /** Tells programs that a problem has stopped a download, and returns the error for the user. */
@@ -242,7 +243,7 @@ function reportPause(content: ContentStatus, view: TransferView): CommandError {
   // The peer knows whether the server allows a resume.
   const untold = reasonCode === 'CANNOT_FETCH' ? '' : '; run the same command again to resume';
   const again = reason?.endsWith('then resume') ? ' with the same command' : untold;
-  const advice = ADVICE[reasonCode ?? ''] ?? again;
+  const advice = ADVICE[reasonCode ?? '']?.replace('replace it', `replace ${itOrThem(content)}`) ?? again;
   // These reasons name the file or its URL, and nothing of it is left to resume.
   const subject = web && Object.hasOwn(ADVICE, reasonCode ?? '') ? '' : `${name ?? sha1} is incomplete: `;
   return new CommandError('PAUSED', `${subject}${reason}${advice}`);

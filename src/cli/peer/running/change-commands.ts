@@ -18,6 +18,7 @@ import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
 import { awayFrom, namesOf } from '../send/delivery-lines.ts';
+import { inTheWayLines } from '../view/in-the-way-lines.ts';
 import { chosenEntries } from './chosen-entries.ts';
 import { finishedContents } from './finished-contents.ts';
 import type { WhichPeer } from './peer-data.ts';
@@ -108,8 +109,10 @@ export function removeCommand() {
 async function resume(peer: PeerControl, id: string, overwrite: boolean | undefined): Promise<ContentStatus> {
   await peer.resume(id, { overwrite });
   const content = await peer.status(id);
-  if (hasFailed(content) && (!content.following || endsTheWait(content.following))) throw stillPaused(content);
-  return content;
+  if (!hasFailed(content) || (content.following && !endsTheWait(content.following))) return content;
+  const [first, ...more] = inTheWayLines(content);
+  for (const line of first ? [`swarmkeeper: ${first}`, ...more] : []) printError(line);
+  throw stillPaused(content);
 }
 
 /** Changes nothing unless every text means exactly one entry. */

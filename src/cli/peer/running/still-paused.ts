@@ -1,8 +1,10 @@
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { CommandError } from '../../command-error.ts';
+import { itOrThem } from '../view/in-the-way-lines.ts';
 
 /** Returns the error for a content that a problem keeps paused. */
-export function stillPaused({ sha1, name, reason, reasonCode, isShared }: ContentStatus): CommandError {
+export function stillPaused(content: ContentStatus): CommandError {
+  const { sha1, name, reason, reasonCode, isShared } = content;
   const problem = `${name ?? sha1} is paused: ${reason}`;
   // Overwriting would undo the user's own changes.
   if (isShared && reasonCode === 'FILE_EXISTS') return new CommandError('PAUSED', problem);
@@ -13,6 +15,7 @@ export function stillPaused({ sha1, name, reason, reasonCode, isShared }: Conten
   if (reasonCode === 'CANNOT_FETCH' && !reason?.endsWith('then resume')) return new CommandError('PAUSED', problem);
   const command = `swarmkeeper resume ${sha1}`;
   const again = reason?.endsWith('then resume') ? ` with \`${command}\`` : `; then run \`${command}\``;
-  const advice = reasonCode === 'FILE_EXISTS' ? `, or replace it with \`${command} --overwrite\`` : again;
+  const advice =
+    reasonCode === 'FILE_EXISTS' ? `, or replace ${itOrThem(content)} with \`${command} --overwrite\`` : again;
   return new CommandError('PAUSED', `${problem}${advice}`);
 }

@@ -8,7 +8,7 @@ import type { ContentNotice, LocalContent } from '../../../peer/control/local-co
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { LiveView } from '../../terminal/live-view.ts';
-import { printError, printJson, printLine, shownPath, watchedTerminal } from '../../terminal/output.ts';
+import { printError, printJson, printLine, watchedTerminal } from '../../terminal/output.ts';
 import { DEFAULT_COLUMNS } from '../../terminal/table.ts';
 import { renamedLines, warningOf } from './peer-warning.ts';
 import { StallNews } from './stall-news.ts';
@@ -135,7 +135,6 @@ export class TransferView {
     const refusals = new Set<string>();
     content.onNotice((notice) => {
       if (notice.type === 'renamed') this.#tellRenamed(sha1, notice);
-      if (notice.type === 'restoring') this.#tellRestoring(sha1, notice.path);
       if (notice.type === 'web seed') this.#tellWebSeed(content.status, notice);
       if (notice.type === 'refused' && !refusals.has(notice.message) && refusals.size < MAX_REFUSALS_TOLD) {
         refusals.add(notice.message);
@@ -182,11 +181,6 @@ export class TransferView {
   #tellRenamed(sha1: string, { files }: ContentNotice & { type: 'renamed' }): void {
     this.warn(...renamedLines(files));
     for (const file of files) this.say([], { event: 'renamed', sha1, ...file });
-  }
-
-  #tellRestoring(sha1: string, path: string): void {
-    this.warn(`${shownPath(path)} was changed since it was downloaded; restoring the original`);
-    this.say([], { event: 'restoring', sha1, path });
   }
 
   #tellRefusal({ sha1, name }: ContentStatus, message: string): void {

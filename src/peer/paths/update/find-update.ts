@@ -94,7 +94,7 @@ export async function startUpdate(
     return await peer.contents.download(wanted, {
       ...options,
       folder,
-      choices: { ...options.choices, onEdit: FILE_POLICIES['get --background'].onEdit },
+      choices: { ...options.choices, onEdit: FILE_POLICIES.get.onEdit },
     });
   const content = await (path === 'unknown'
     ? peer.paths.updateIn(folder, wanted, options)

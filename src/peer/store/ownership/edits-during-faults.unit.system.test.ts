@@ -12,7 +12,7 @@ const FILES = [
 ];
 
 /** Claims the files as a background peer does. */
-const claim = ({ store }) => store.claim(false, 'pause');
+const claim = ({ store }) => store.claim();
 
 /** The clock of the file system may not have ticked since the last write. */
 const touch = (path) => utimesSync(path, 1, 1);
@@ -65,7 +65,7 @@ describe('An edit of a file whose deleted neighbour is being downloaded again', 
       assertRefused(download);
       assertKept();
 
-      download.store.claim(true, 'pause');
+      download.store.claim(true);
       download.putAll();
       download.assertComplete();
     });

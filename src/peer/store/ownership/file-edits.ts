@@ -2,7 +2,6 @@ import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { Bitfield } from '../../base/bitfield.ts';
-import type { OnEdit } from '../../base/file-policy.ts';
 import type { FileLayer } from '../../disk/file-layer.ts';
 import type { ChunkRows, DoubtedChunks } from '../chunk-rows.ts';
 import type { KnownFiles } from '../database.ts';
@@ -66,9 +65,18 @@ export class FileEdits {
     return this.#spoiled.has(index);
   }
 
+  /**
+   * Returns whether an existing file is the user's work: another program has changed it after it was complete, or has
+   * destroyed verified bytes. Its zeros and its missing end are then no gaps that a download may fill.
+   */
+  isProtected(index: number): boolean {
+    const { verified } = this.#store;
+    return verified.isProtected(index) && verified.stateOf(index) !== undefined;
+  }
+
   /** Returns whether completing a file would replace bytes that another program wrote. */
   hasOtherBytes(index: number): boolean {
-    return this.#edited.has(index) && (this.#spoiled.has(index) || this.#store.own.hasForeignData(index));
+    return this.isProtected(index) || (this.#edited.has(index) && this.#store.own.hasForeignData(index));
   }
 
   /**
@@ -95,8 +103,11 @@ export class FileEdits {
       const isKnown = isClean || isComplete || wasEdited || isFinished;
       // The process may have been killed before it saved the first state of a file that it had just renamed.
       const hadState = stamp !== undefined || isFinished || (isComplete && !own.isFound(index));
-      if (wasEdited || (isKnown && !isAsVerified && hadState)) this.#noteEdit(index);
-      else if (state && !isKnown && !isAsVerified && !names.isPart(index) && !own.isFound(index)) {
+      if (wasEdited || (isKnown && !isAsVerified && hadState)) {
+        this.#noteEdit(index);
+        // A download never shortens a file.
+        if (state && stamp && state.bytes < stamp.bytes && !names.isPart(index)) verified.protect(index);
+      } else if (state && !isKnown && !isAsVerified && !names.isPart(index) && !own.isFound(index)) {
         // The user may have worked with a file of ours that has its final name.
         this.#guarded.add(index);
         verified.keepFormerStamp(index);
@@ -181,13 +192,20 @@ export class FileEdits {
     }
   }
 
-  /** A chunk of this file has a row, and is wrong now. Call this before the row is deleted. */
-  lostChunk(index: number): void {
+  /** A chunk of these files has a row, and is wrong now. Call this before the row is deleted. */
+  lostChunk(indexes: readonly number[]): void {
+    const { names, rows, own, verified } = this.#store;
     // Hashing may take hours. An edit in that time must not pass for damage, which is repaired without asking.
-    this.refresh(index);
-    if (!this.#edited.has(index)) return;
-    this.#spoiled.add(index);
-    this.#store.rows.saveStamps();
+    for (const index of indexes) this.refresh(index);
+    if (!indexes.some((index) => this.#edited.has(index))) {
+      // Disks such as exFAT have no time of the last change, so an edit that keeps a file's time leaves no trace.
+      for (const index of indexes) if (own.hasNumber(index) && !names.isPart(index)) this.#noteEdit(index);
+    }
+    for (const index of indexes.filter((each) => this.#edited.has(each))) {
+      this.#spoiled.add(index);
+      verified.protect(index);
+      rows.saveStamps();
+    }
   }
 
   /**
@@ -198,9 +216,8 @@ export class FileEdits {
     if (!this.#store.rows.hasSuspects) this.#store.verified.setEdited(index, false);
   }
 
-  /** The missing chunks of a file will be written. With `restore`, they replace edits from before this run. */
-  overrule(index: number, onEdit: OnEdit): void {
-    if (onEdit === 'restore' && !this.isFromThisRun(index)) this.#guarded.delete(index);
+  /** The missing chunks of a file will be written. */
+  overrule(index: number): void {
     this.#spoiled.delete(index);
     this.#editedMeanwhile.delete(index);
     // The mark is saved, so the next run guards the file too.
@@ -251,5 +268,13 @@ export class FileEdits {
     this.#edited.add(index);
     this.#guarded.add(index);
     this.#store.verified.setEdited(index, true);
+    if (this.#wasComplete(index)) this.#store.verified.protect(index);
+  }
+
+  /** Returns whether a file has had all its chunks under its final name. Ask before an edit costs it any rows. */
+  #wasComplete(index: number): boolean {
+    const { info, names, rows, verified } = this.#store;
+    if (names.isPart(index)) return false;
+    return verified.isFinished || piecesOf(info, index).every((piece) => rows.saved.has(piece));
   }
 }

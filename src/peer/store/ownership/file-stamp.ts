@@ -3,6 +3,8 @@
 
 /** The file of an unfinished download was changed. The mark stays until the store has decided whose the file is. */
 export const EDITED = 'edited ';
+/** A form of EDITED for a file that has lost verified bytes, or was complete. See `FileEdits.isProtected`. */
+export const PROTECTED = `${EDITED}protected `;
 /**
  * The user has moved, deleted or edited a file of a finished download. The mark stays until the file is right again, or
  * asked for.
@@ -20,6 +22,6 @@ export function markIn(stamp: string | undefined): typeof EDITED | typeof USER_M
  */
 export function compareStamp(stamp: string | undefined, changed: string | undefined): 'same' | 'marked' | 'changed' {
   if (stamp === changed) return 'same';
-  const mark = markIn(stamp);
+  const mark = stamp?.startsWith(PROTECTED) ? PROTECTED : markIn(stamp);
   return mark && stamp === mark + (changed ?? '') ? 'marked' : 'changed';
 }

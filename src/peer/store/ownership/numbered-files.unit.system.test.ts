@@ -99,11 +99,11 @@ describe('On a disk that numbers its files anew', () => {
       for (const isTouched of [false, true]) {
         const { download, disk } = begin(t, [2, 5]);
         stop(download, how);
-        for (const run of [0, 1]) {
+        for (let run = 0; run < 2; run++) {
           disk.mount++;
           if (isTouched) for (const name of ['a', 'a-small', 'b']) touch(download, `content/${name}`);
           download.restart();
-          download.store.claim(false, run === 1 ? 'pause' : 'restore');
+          download.store.claim();
           assert.deepEqual([...download.store.have], [2, 5]);
           stop(download, how);
         }

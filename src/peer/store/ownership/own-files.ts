@@ -9,6 +9,7 @@ import type { PeerDatabase } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 import { differsOnlyInGaps, FileEvidence } from './file-evidence.ts';
+import { WAS_EDITED } from './in-the-way.ts';
 import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord, TOP_FOLDER } from './made-record.ts';
 import { MadeRecords } from './made-records.ts';
 import { originalsOf } from './originals.ts';
@@ -234,6 +235,11 @@ export class OwnFiles {
   /** Returns the error for a file of the user that differs from an arriving chunk. */
   otherDataError(index: number, isWanted: boolean): FileError {
     return isWanted ? this.#exists(index, OTHER_DATA) : this.#notChosen(index);
+  }
+
+  /** Returns the error for a file that `FileEdits.isProtected`. */
+  editError(index: number, isWanted: boolean): FileError {
+    return isWanted ? this.#exists(index, WAS_EDITED) : this.#notChosen(index);
   }
 
   /**

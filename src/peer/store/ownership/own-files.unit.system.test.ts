@@ -266,15 +266,15 @@ describe('A file that this peer created', () => {
       if (whileStopped) download.restart();
       else download.recheck();
       for (let run = 0; run < 3; run++) {
-        assert.throws(() => download.store.claim(false, 'pause'), inTheWay('content/b'));
+        assert.throws(() => download.store.claim(), inTheWay('content/b'));
         assert.deepEqual(download.store.deletable(), [0]);
         download.store.close();
         download.restart();
       }
       assert.ok(readFileSync(join(download.folder, 'content/b')).equals(mine));
-      download.store.claim(true, 'pause');
+      download.store.claim(true);
       // The user need not allow it again after a pause.
-      download.store.claim(false, 'pause');
+      download.store.claim();
       download.putAll();
       download.assertComplete();
       assert.deepEqual(download.store.deletable(), [0, 1]);
@@ -321,7 +321,7 @@ describe('A file that this peer created', () => {
     unlinkSync(join(download.folder, 'content/a'));
     download.restart();
     for (let run = 0; run < 3; run++) {
-      download.store.claim(false, 'pause');
+      download.store.claim();
       assert.throws(() => download.store.put(1, download.content.piece(1)), inTheWay('content/b'));
       download.store.close();
       download.restart();
@@ -335,7 +335,7 @@ describe('A file that this peer created', () => {
     download.store.close();
     utimesSync(download.pathOf('content'), new Date(), new Date());
     download.restart();
-    download.store.claim(false, 'pause');
+    download.store.claim();
     download.putAll();
     download.assertComplete();
     assert.deepEqual(download.store.deletable(), [0]);

@@ -52,21 +52,24 @@ export class PossibleCopies {
     if (length === 0 || own.isShared || names.isPart(index)) return false;
     const state = files.stat(path);
     if (state?.bytes !== length || isSameState(this.#different.get(index), state)) return false;
-    const isEdited = verified.isFinished ? this.#edits.hasOtherBytes(index) : this.#edits.isSpoiled(index);
-    return !isEdited && piecesOf(info, index).every((piece) => rows.have.has(piece) || this.#isShared(piece, index));
+    if (this.#edits.isSpoiled(index)) return false;
+    // A file that another program has touched is taken for edited, unless a deleted neighbour explains the loss.
+    const isProtected = this.#edits.isProtected(index);
+    const mayBeCause = (other: number): boolean => !isProtected || names.isPart(other) || !verified.stateOf(other);
+    return piecesOf(info, index).every((piece) => rows.have.has(piece) || this.#isShared(piece, index, mayBeCause));
   }
 
   /** Returns whether a chunk of a file reaches into another one, which may be the reason why it is missing. */
-  #isShared(piece: number, index: number): boolean {
+  #isShared(piece: number, index: number, mayBeCause: (other: number) => boolean): boolean {
     const { info } = this.#store;
     const start = piece * info.pieceLength;
     const end = start + pieceBytes(info, piece);
-    const hasBytes = (other: number): boolean => info.files.isStored(other) && info.files.lengthOf(other) > 0;
+    const counts = (other: number): boolean => info.files.hasBytes(other) && mayBeCause(other);
     for (let next = index + 1; next < info.files.length && info.files.offsetOf(next) < end; next++) {
-      if (hasBytes(next)) return true;
+      if (counts(next)) return true;
     }
     for (let after = index; info.files.offsetOf(after) > start; after--) {
-      if (hasBytes(after - 1)) return true;
+      if (counts(after - 1)) return true;
     }
     return false;
   }

@@ -47,10 +47,10 @@ describe("A user's file with the right bytes", () => {
           chmodSync(path, 0o400);
           download.restart();
           const before = stateOf(path);
-          download.store.claim(false, 'pause');
+          download.store.claim();
           download.store.put(0, download.content.piece(0));
           interrupt(download);
-          download.store.claim(false, 'pause');
+          download.store.claim();
           download.putAll();
           download.assertComplete();
           interrupt(download);
@@ -103,7 +103,7 @@ describe("A user's file of the right length with other bytes", () => {
   const editEnd = (bytes: Buffer) => bytes.fill('x', bytes.length - 10);
   const zeroSome = (bytes: Buffer) => bytes.fill(0, bytes.length - 20, bytes.length - 10);
   const complete = (download: KillableDownload, overwrite = false) => {
-    download.store.claim(overwrite, 'pause');
+    download.store.claim(overwrite);
     download.putAll();
   };
 

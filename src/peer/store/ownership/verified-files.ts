@@ -18,7 +18,7 @@ import {
 } from '../../disk/state-table.ts';
 import type { FileStamp, FileStamps } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
-import { compareStamp, EDITED, markIn, USER_MODIFIED } from './file-stamp.ts';
+import { compareStamp, EDITED, markIn, PROTECTED, USER_MODIFIED } from './file-stamp.ts';
 
 const NO_STAMPS: FileStamps = new Map();
 
@@ -40,6 +40,8 @@ export class VerifiedFiles {
   readonly #edited = new LazySet<number>();
   /** Those of `#edited` that the database had as user-modified. */
   readonly #modifiedBefore = new LazySet<number>();
+  /** Those of `#edited` that no download may write to. */
+  readonly #protected = new LazySet<number>();
   #isFinished = false;
 
   /** @param carried see `ChunkStoreOptions`. It becomes this object's own table */
@@ -144,6 +146,7 @@ export class VerifiedFiles {
     const mark = markIn(saved?.changed);
     if (mark) this.#edited.add(index);
     if (mark === USER_MODIFIED) this.#modifiedBefore.add(index);
+    if (mark === USER_MODIFIED || saved?.changed.startsWith(PROTECTED)) this.#protected.add(index);
     const state = this.stateOf(index);
     if (compareStamp(saved?.changed, state && timesOf(state)) === 'changed') return false;
     if (mark === EDITED && this.#isFinished) this.#unsaved.add(index);
@@ -168,7 +171,18 @@ export class VerifiedFiles {
   setEdited(index: number, isEdited: boolean): void {
     if (isEdited === this.#edited.has(index)) return;
     if (isEdited) this.#edited.add(index);
-    else for (const set of [this.#edited, this.#modifiedBefore]) set.delete(index);
+    else for (const set of [this.#edited, this.#modifiedBefore, this.#protected]) set.delete(index);
+    this.#unsaved.add(index);
+  }
+
+  isProtected(index: number): boolean {
+    return this.#protected.has(index);
+  }
+
+  /** Marks an edited file for as long as `isEdited` is true, even across restarts. */
+  protect(index: number): void {
+    if (this.#protected.has(index)) return;
+    this.#protected.add(index);
     this.#unsaved.add(index);
   }
 
@@ -206,7 +220,11 @@ export class VerifiedFiles {
 
   #unsavedStamps(): FileStamps {
     if (this.#unsaved.count === 0) return NO_STAMPS;
-    const markOf = (index: number) => (!this.#edited.has(index) ? '' : this.#isFinished ? USER_MODIFIED : EDITED);
+    const markOf = (index: number): string => {
+      if (!this.#edited.has(index)) return '';
+      if (this.#isFinished) return USER_MODIFIED;
+      return this.#protected.has(index) ? PROTECTED : EDITED;
+    };
     const hasStamp = (index: number) => this.lengthOf(index) !== undefined || markOf(index) === USER_MODIFIED;
     const indexes = [...this.#unsaved].filter(hasStamp);
     const stampOf = (index: number): [number, FileStamp] => {

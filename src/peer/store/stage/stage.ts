@@ -205,7 +205,7 @@ export class Stage {
     const { requireReady, onEdit, from } = this.#next!;
     await requireReady();
     if (from === undefined) await this.call('requireCopies');
-    return { lost: [], restored: [], userModified: onEdit === 'keep' ? await this.call('userModified') : undefined };
+    return { lost: [], userModified: onEdit === 'keep' ? await this.call('userModified') : undefined };
   }
 
   /** Finishes a switch that has failed. @returns as `isStaged` */

@@ -213,18 +213,18 @@ export class WritableContent {
     files.beforeReplacing = await databaseGuard(isDownloaded);
   }
 
-  *#claim({ overwrite, onEdit, isAsked = true, restoresTree }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {
+  *#claim({ overwrite, isAsked = true, restoresTree }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {
     const { store, applied, requireDisks } = this.parts;
     requireDisks();
     if (applied && restoresTree) yield* applied.restoreTree();
     const userModified = isAsked ? undefined : store.userModified();
-    if (userModified) return { lost: [], restored: [], userModified, news: store.takeNews() };
+    if (userModified) return { lost: [], userModified, news: store.takeNews() };
     this.#mustCheckSpace = applied !== undefined && !store.have.isFull;
     // Only the manifest shows all holes of a sparse file. Without one, the first write checks: it may have come by
     // then.
     if (this.#mustCheckSpace && (yield* applied!.chunks())) yield* this.#checkSpace();
     if (applied) yield* applied.prepare();
-    return { lost: store.claim(overwrite, onEdit), restored: store.restored, news: store.takeNews() };
+    return { lost: store.claim(overwrite), news: store.takeNews() };
   }
 
   *#checkSpace(): Steps {

@@ -7,25 +7,27 @@ import { TextField } from '../../components/field.tsx';
 import { FolderField } from '../folders/folder-field.tsx';
 import { resumeWith } from '../peer-actions.ts';
 import { isReceived } from './content-words.ts';
+import { PathList } from './path-list.tsx';
 
 type Asking = 'replace' | 'elsewhere' | undefined;
 
 /** Shown if a file or folder of the user exists where the download should go. Nothing was overwritten: the user decides. */
 export function InTheWay({ content }: { content: PeerContentView }) {
-  const { sha1, reason, reasonCode } = content;
+  const { sha1, reason, reasonCode, filesInTheWay = [] } = content;
+  const areSeveral = filesInTheWay.length > 1;
   const [asking, setAsking] = useState<Asking>();
   const close = () => setAsking(undefined);
   return (
     <>
       <Banner
         tone="warning"
-        title="A file or folder with the same name already exists"
+        title={areSeveral ? 'Files of yours are in the way' : 'A file or folder of yours is in the way'}
         actions={
           <>
             {/* A received item has a place of its own, so a file in its way is the user's work on it. */}
             {reasonCode === 'FILE_EXISTS' && !isReceived(content) && (
               <Button size="small" onClick={() => setAsking('replace')}>
-                Replace it
+                {areSeveral ? 'Replace them' : 'Replace it'}
               </Button>
             )}
             <Button size="small" variant="primary" onClick={() => setAsking('elsewhere')}>
@@ -47,6 +49,7 @@ export function InTheWay({ content }: { content: PeerContentView }) {
         <p>
           <bdi class="wrap">{reason}</bdi>
         </p>
+        {areSeveral && <PathList paths={filesInTheWay} />}
         <p>
           The files of this download replace your files with the same names. All that you have written in them is lost.
           To keep them, cancel and choose “Save elsewhere”.

@@ -12,6 +12,8 @@ export interface Environment {
   readonly logger: Logger;
   /** By default the real one. Read it with `machineOf`. */
   readonly machine?: Machine;
+  /** The only addresses from which traffic may leave. See `net/source-addresses.ts`. */
+  readonly sources?: readonly string[] | undefined;
 }
 
 /** The default reason of a scope's signal. It has the name and the code of Node's own aborts. */

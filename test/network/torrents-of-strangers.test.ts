@@ -11,6 +11,7 @@ import { announceTo } from '../../src/peer/discovery/testing/announce-to.ts';
 import { AnnouncedTestContent } from '../../src/peer/discovery/testing/test-content.ts';
 import { TrackerClient } from '../../src/peer/discovery/trackers/tracker-client.ts';
 import { WebClient } from '../../src/peer/swarm/web/web-client.ts';
+import { Scope } from '../../src/runtime/scope.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { CLIENT, Lan, missingForLan } from './lan.ts';
 
@@ -121,7 +122,7 @@ describe('a web server that has a torrent or its files', { skip: missingForLan()
       const to = new URL(request.url ?? '', 'http://x').searchParams.get('to');
       response.writeHead(to ? 302 : 200, to ? { location: to } : {}).end();
     });
-    const client = new WebClient();
+    const client = new WebClient(Scope.root());
     t.after(() => client.close());
     const [ourLan, theirLan] = [CLIENT, TRACKER].map((name) => lan.host(name).address);
     for (const namedBy of ['user', 'torrent'] as const) {

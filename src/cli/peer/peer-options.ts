@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
+import { chosenSources } from '../../net/source-addresses.ts';
 import { DEFAULT_LINK_PORT } from '../../peer/control/limits.ts';
 import type { OpenPeerOptions } from '../../peer/control/open-peer.ts';
 import { machineFolder, optionsFolder, peerFolder } from '../../peer/control/peer-folder.ts';
@@ -28,7 +29,7 @@ export function peerRunningCommand(name: string) {
   return trackerClientCommand(name)
     .option(
       '--host <address>',
-      'IP address to listen on for other peers (default: all addresses of this machine)',
+      'The only IP address to listen on and to send from (default: all addresses of this machine)',
       hostAddress,
     )
     .option('--port <n>', 'Port for other peers (TCP and UDP); 0 picks a free one', port, 0)
@@ -76,6 +77,14 @@ export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose)
     uploadRate: uploadRate && uploadRate * BYTES_OF_RATE,
     downloadRate: downloadRate && downloadRate * BYTES_OF_RATE,
   };
+}
+
+/** A link has one listener, so it takes the first of several source addresses. */
+export function linkHost({
+  host,
+  interface: interfaces,
+}: Pick<PeerCommandOptions, 'host' | 'interface'>): string | undefined {
+  return chosenSources({ host, interfaces })?.[0] ?? host;
 }
 
 export function hostAddress(value: string): string {

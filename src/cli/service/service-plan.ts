@@ -2,11 +2,13 @@ import { resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
 import { readMemberKey } from '../../cluster/transport/read-member-key.ts';
+import { proxyVariablesOf, withoutProxyLogin } from '../../net/http/proxy.ts';
 import { CommandError } from '../command-error.ts';
 import { allArguments } from '../options/configuration.ts';
 import { LAUNCHER, ownCommand } from '../own-program.ts';
 import { configurationPath } from '../peer/running/peer-data.ts';
 import { type ServicePlan, tryTool } from '../processes/service-managers/service-manager.ts';
+import { printError } from '../terminal/output.ts';
 import { lastingPath, lastingProgram } from './lasting-paths.ts';
 
 export interface ServiceChoices {
@@ -64,5 +66,17 @@ function environmentOf(account: string | undefined): Record<string, string> {
     const value = process.env[name];
     if (value) environment[name] = value;
   }
-  return environment;
+  return { ...environment, ...proxiesOfService() };
+}
+
+/** Other users can read a service's definition. Without its login, the proxy refuses the service, but is not bypassed. */
+function proxiesOfService(): Record<string, string> {
+  const proxies: Record<string, string> = {};
+  for (const [name, value] of Object.entries(proxyVariablesOf(process.env) ?? {})) {
+    proxies[name] = withoutProxyLogin(value);
+    if (proxies[name] === value) continue;
+    const advice = 'To download through that proxy, use `swarmkeeper get URL --background`';
+    printError(`swarmkeeper: the service gets ${name} without its login, which other users could read. ${advice}`);
+  }
+  return proxies;
 }

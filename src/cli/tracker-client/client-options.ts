@@ -48,7 +48,7 @@ export function trackerClientCommand(name: string) {
     )
     .option(
       '--interface <address>',
-      'Search only on the network interface with this address; may be repeated (default: all)',
+      `${takesHttps ? 'Search only on the network interface with' : 'Search and send only from'} this address; may be repeated (default: all)`,
       interfaceAddresses,
     );
 }

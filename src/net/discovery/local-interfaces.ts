@@ -8,7 +8,7 @@ export const MAX_INTERFACES = 32;
 export interface InterfaceChoice {
   /** The address on which the peer accepts connections, which may be a wildcard; all if undefined. */
   readonly host?: string | undefined;
-  /** Addresses of the interfaces to use; all if undefined. */
+  /** The addresses to use; all if undefined. */
   readonly interfaces?: readonly string[] | undefined;
 }
 
@@ -33,16 +33,11 @@ export function localInterfaces(
 ): readonly LocalInterface[] {
   const host = isWildcard(given) ? undefined : given;
   const chosen = host === undefined ? interfaces : [host];
+  const isChosen = (address: string) => chosen?.some((each) => withoutZone(each) === address) ?? true;
   const found = Object.entries(all).flatMap(([name, addresses = []]) => {
-    if (
-      chosen !== undefined &&
-      !addresses.some(({ address }) => chosen.some((each) => withoutZone(each) === address))
-    ) {
-      return [];
-    }
     return (['IPv4', 'IPv6'] as const).flatMap((family) => {
+      const own = addresses.filter((each) => each.family === family && isChosen(each.address));
       // A peer that listens only on an IPv4 address cannot be reached over IPv6.
-      const own = addresses.filter((each) => each.family === family && (host === undefined || each.address === host));
       if (own.length === 0 || (family === 'IPv6' && familyOf(given) === 4)) return [];
       const [{ address, internal }] = own;
       const networks = own.map((each) => {

@@ -9,6 +9,7 @@ import type { SecureContext } from 'node:tls';
 import { CodedError, codeOf } from '../../runtime/coded-error.ts';
 import { withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
+import { type Connection, connectFrom, type SourceAddresses } from '../source-addresses.ts';
 import type { Cookies } from './cookies.ts';
 import { DowngradeError, failureOf, HttpError } from './http-error.ts';
 
@@ -61,6 +62,8 @@ export interface HttpRequest {
   readonly guard?: (target: HttpTarget) => Promise<Route | undefined>;
   /** From `keepAliveAgent`, for a server that needs no guard. Without one, the connection closes after the reply. */
   readonly agent?: Agent;
+  /** For a direct connection. A route through a proxy has its own. */
+  readonly sources?: SourceAddresses;
   /** Longest time without traffic in either direction, on the real clock. */
   readonly silenceMs?: number | undefined;
   /** From `clientTls`. By default, the system's authorities are trusted. */
@@ -146,7 +149,7 @@ async function sendGuarded(target: HttpTarget, request: HttpRequest): Promise<An
   try {
     const route = await request.guard?.(target);
     hasProxy = route?.addresses.length === 0;
-    const response = await send(target.url, route, request);
+    const response = await sendFromSource(target.url, route, request, hasProxy);
     return { response, address: hasProxy ? literalAddressOf(target.url) : response.socket.remoteAddress };
   } catch (cause) {
     request.signal.throwIfAborted();
@@ -156,7 +159,22 @@ async function sendGuarded(target: HttpTarget, request: HttpRequest): Promise<An
   }
 }
 
-function send(url: URL, route: Route | undefined, request: HttpRequest): Promise<IncomingMessage> {
+function sendFromSource(url: URL, route: Route | undefined, request: HttpRequest, hasProxy: boolean) {
+  if (hasProxy || !request.sources) return send(url, route, request);
+  const sendTo = ({ host, localAddress }: Connection) =>
+    send(url, { ...route, addresses: [{ address: host, family: isIP(host) }] }, request, localAddress);
+  return connectFrom(request.sources, withoutBrackets(url.hostname), sendTo, {
+    addresses: route?.addresses,
+    signal: request.signal,
+  });
+}
+
+function send(
+  url: URL,
+  route: Route | undefined,
+  request: HttpRequest,
+  localAddress?: string,
+): Promise<IncomingMessage> {
   const { signal, method = 'GET', body, silenceMs, secureContext, parsing, onSocket } = request;
   const headers = { ...request.headers, ...route?.forwarding?.headers };
   const options: RequestOptions = {
@@ -165,6 +183,7 @@ function send(url: URL, route: Route | undefined, request: HttpRequest): Promise
     headers: { 'user-agent': USER_AGENT, ...headers, ...(body && { 'content-length': body.length }) },
     agent: route?.agent ?? request.agent ?? false,
     ...parsing,
+    ...(localAddress && { localAddress }),
     ...(route?.forwarding && { path: route.forwarding.path }),
     ...(route?.addresses.length && connectingTo(route)),
     ...(url.protocol === 'https:' && { secureContext: secureContext ?? clientTls() }),
@@ -191,7 +210,7 @@ function send(url: URL, route: Route | undefined, request: HttpRequest): Promise
       // The server may have closed an idle connection just as we used it, or have left bytes of its last reply there.
       const isStale = asked.reusedSocket && /^(?:ECONNRESET|HPE_)/.test(codeOf(error) ?? '') && !isAnswered;
       // Any other request may have had its effect already.
-      if (isStale && method === 'GET') resolve(send(url, route, request));
+      if (isStale && method === 'GET') resolve(send(url, route, request, localAddress));
       else reject(error);
     });
     asked.on('close', () => {

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { CodedError, codeOf } from '../../runtime/coded-error.ts';
 import { isUntrusted } from '../client-tls.ts';
+import { NoSourceError } from '../source-addresses.ts';
 
 export type HttpErrorCode =
   /** The look-up or the connection failed. The cause is the system's error. */
@@ -71,6 +72,7 @@ export interface RequestFailure {
 
 /** Says why a request got no reply. @param cause from the system, TLS or Node's parser */
 export function failureOf(cause: Error, hasProxy: boolean): RequestFailure {
+  if (cause instanceof NoSourceError) return { code: 'UNREACHABLE', message: `is not asked: ${cause.message}` };
   // The message of a proxy's error may have its password.
   const code = codeOf(cause) ?? (hasProxy ? cause.name : cause.message);
   const certificate = certificateProblem(code);

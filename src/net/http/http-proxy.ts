@@ -7,22 +7,25 @@ import { connect, isIP, type Socket } from 'node:net';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { authority, withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
+import { type Connection, connectFrom, NoSourceError, type SourceAddresses } from '../source-addresses.ts';
 import type { Route } from './http-client.ts';
 import { certificateProblem, HttpError, TunnelError } from './http-error.ts';
 import { allowEarlyBytes, tunnelAgent } from './tunnel-agent.ts';
 
 /** The connection closes after the reply, or with the signal. */
-export function httpProxyRoute(proxy: URL, url: URL, signal: AbortSignal): Route {
+export function httpProxyRoute(proxy: URL, url: URL, signal: AbortSignal, sources: SourceAddresses): Route {
+  const reachProxy = () => connectTo(proxy, signal, sources);
   if (url.protocol === 'https:') {
-    return { addresses: [], agent: tunnelAgent(url, (host, port) => openTunnel(proxy, authority(host, port), signal)) };
+    const open = async (host: string, port: number) => openTunnel(proxy, authority(host, port), await reachProxy());
+    return { addresses: [], agent: tunnelAgent(url, open) };
   }
   const forwarding = { path: url.origin + url.pathname + url.search, headers: loginOf(proxy) };
-  return { addresses: [], agent: tunnelAgent(url, () => connectTo(proxy, signal)), forwarding };
+  return { addresses: [], agent: tunnelAgent(url, reachProxy), forwarding };
 }
 
-/** @throws {HttpError} UNREACHABLE, UNTRUSTED */
-async function openTunnel(proxy: URL, to: string, signal: AbortSignal): Promise<Socket> {
-  const socket = allowEarlyBytes(await connectTo(proxy, signal));
+/** @throws {HttpError} UNREACHABLE */
+async function openTunnel(proxy: URL, to: string, toProxy: Socket): Promise<Socket> {
+  const socket = allowEarlyBytes(toProxy);
   const request = { method: 'CONNECT', path: to, headers: { host: to, ...loginOf(proxy) } };
   const asked = process.getBuiltinModule('node:http').request({ ...request, createConnection: () => socket });
   try {
@@ -35,12 +38,24 @@ async function openTunnel(proxy: URL, to: string, signal: AbortSignal): Promise<
   }
 }
 
-/** @throws {HttpError} UNREACHABLE, UNTRUSTED */
-async function connectTo(proxy: URL, signal: AbortSignal): Promise<Socket> {
+/** @throws {HttpError} UNREACHABLE, UNTRUSTED {@link NoSourceError} */
+async function connectTo(proxy: URL, signal: AbortSignal, sources: SourceAddresses): Promise<Socket> {
+  try {
+    return await connectFrom(sources, withoutBrackets(proxy.hostname), (to) => openSocket(proxy, to, signal), {
+      signal,
+    });
+  } catch (error) {
+    if (error instanceof NoSourceError) throw error;
+    const problem = certificateProblem(codeOf(error) ?? '');
+    if (!problem) throw unreachable(codeOf(error));
+    throw new HttpError('UNTRUSTED', `is behind the proxy ${proxy.host}, which ${problem}`);
+  }
+}
+
+async function openSocket(proxy: URL, to: Connection, signal: AbortSignal): Promise<Socket> {
   const isSecure = proxy.protocol === 'https:';
-  const host = withoutBrackets(proxy.hostname);
-  const address = { host, port: Number(proxy.port || (isSecure ? 443 : 80)) };
-  const name = isIP(host) === 0 ? { servername: host } : {};
+  const address = { ...to, port: Number(proxy.port || (isSecure ? 443 : 80)) };
+  const name = isIP(withoutBrackets(proxy.hostname)) === 0 ? { servername: proxy.hostname } : {};
   const socket = isSecure
     ? process.getBuiltinModule('node:tls').connect({ ...address, ...name, secureContext: clientTls() })
     : connect(address);
@@ -52,9 +67,7 @@ async function connectTo(proxy: URL, signal: AbortSignal): Promise<Socket> {
     return socket;
   } catch (error) {
     socket.destroy();
-    const problem = certificateProblem(codeOf(error) ?? '');
-    if (!problem) throw unreachable(codeOf(error));
-    throw new HttpError('UNTRUSTED', `is behind the proxy ${proxy.host}, which ${problem}`);
+    throw error;
   }
 }
 

@@ -3,13 +3,20 @@
 
 import { parseIp, withoutBrackets } from '../address.ts';
 import { type Network, NetworkSet, parseNetwork } from '../cidr.ts';
+import type { SourceAddresses } from '../source-addresses.ts';
 import type { Route } from './http-client.ts';
 import { HttpError } from './http-error.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
+export const PROXY_VARIABLES = ['http_proxy', 'https_proxy', 'all_proxy', 'no_proxy'] as const;
+
+export type ProxyVariables = Readonly<Partial<Record<(typeof PROXY_VARIABLES)[number], string>>>;
+
 const HTTP_PROTOCOLS: ReadonlySet<string> = new Set(['http:', 'https:']);
 const SOCKS_PROTOCOLS: ReadonlySet<string> = new Set(['socks:', 'socks4:', 'socks4a:', 'socks5:', 'socks5h:']);
+/** The login is all before the last `@`. A URL parser would end it earlier, as at the backslash of `DOMAIN\user`. */
+const PROXY = /^([a-z][a-z\d+.-]*:\/\/)?(.*@)?(.*)$/is;
 
 /** Returns the proxy for a URL; undefined if it needs none. @throws {HttpError} UNREACHABLE */
 export function proxyFor(url: URL, variables: Variables): URL | undefined {
@@ -23,20 +30,39 @@ export function proxyFor(url: URL, variables: Variables): URL | undefined {
   throw new HttpError('UNREACHABLE', `cannot be reached, because $${name} is not the URL of an HTTP or SOCKS proxy`);
 }
 
+/** Returns the proxy variables for another process, by their names in lower case; undefined if none is set. */
+export function proxyVariablesOf(variables: Variables): ProxyVariables | undefined {
+  const entries = PROXY_VARIABLES.flatMap((name) => {
+    const value = variables[name]?.trim() || variables[name.toUpperCase()]?.trim();
+    return value ? [[name, value]] : [];
+  });
+  return entries.length > 0 ? Object.fromEntries(entries) : undefined;
+}
+
+/** Returns the value of a proxy variable without its user name and password. */
+export function withoutProxyLogin(value: string): string {
+  const [, scheme = '', , rest] = PROXY.exec(value)!;
+  return scheme + rest;
+}
+
 /** Such a proxy only passes bytes on, so every reply is the server's. */
 export function isSocks(proxy: URL): boolean {
   return SOCKS_PROTOCOLS.has(proxy.protocol);
 }
 
 /** The connection closes after the reply, or with the signal. */
-export async function routeThrough(proxy: URL, url: URL, signal: AbortSignal): Promise<Route> {
-  if (isSocks(proxy)) return (await import('./socks-proxy.ts')).socksRoute(proxy, url, signal);
-  return (await import('./http-proxy.ts')).httpProxyRoute(proxy, url, signal);
+export async function routeThrough(
+  proxy: URL,
+  url: URL,
+  signal: AbortSignal,
+  sources?: SourceAddresses,
+): Promise<Route> {
+  if (isSocks(proxy)) return (await import('./socks-proxy.ts')).socksRoute(proxy, url, signal, sources);
+  return (await import('./http-proxy.ts')).httpProxyRoute(proxy, url, signal, sources);
 }
 
-/** The login is all before the last `@`. A URL parser would end it earlier, as at the backslash of `DOMAIN\user`. */
 function parseProxy(text: string): URL | null {
-  const [, scheme = 'http://', login = '', rest] = /^([a-z][a-z\d+.-]*:\/\/)?(.*@)?(.*)$/is.exec(text)!;
+  const [, scheme = 'http://', login = '', rest] = PROXY.exec(text)!;
   return URL.parse(scheme + login.replaceAll(/[\\/?#]/g, encodeURIComponent) + rest);
 }
 

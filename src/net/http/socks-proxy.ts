@@ -7,6 +7,7 @@ import { unescape as decodeLeniently } from 'node:querystring';
 import { SocksClient, type SocksProxy } from 'socks';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { withoutBrackets } from '../address.ts';
+import { type Connection, connectFrom, type SourceAddresses } from '../source-addresses.ts';
 import type { Route } from './http-client.ts';
 import { HttpError } from './http-error.ts';
 import { tunnelAgent } from './tunnel-agent.ts';
@@ -14,18 +15,23 @@ import { tunnelAgent } from './tunnel-agent.ts';
 const DEFAULT_PORT = 1080;
 
 /** The connection closes after the reply, or with the signal. */
-export function socksRoute(proxy: URL, url: URL, signal: AbortSignal): Route {
-  return { addresses: [], agent: tunnelAgent(url, (host, port) => openTunnel(proxy, host, port, signal)) };
+export function socksRoute(proxy: URL, url: URL, signal: AbortSignal, sources: SourceAddresses): Route {
+  return { addresses: [], agent: tunnelAgent(url, (host, port) => openTunnel(proxy, host, port, signal, sources)) };
 }
 
 /** @throws {HttpError} UNREACHABLE */
-async function openTunnel(proxy: URL, host: string, port: number, signal: AbortSignal): Promise<Socket> {
+async function openTunnel(
+  proxy: URL,
+  host: string,
+  port: number,
+  signal: AbortSignal,
+  sources: SourceAddresses,
+): Promise<Socket> {
   const settings = settingsOf(proxy);
   let socket: Socket | undefined;
   try {
     const destination = { host: await hostToSend(proxy, host), port };
-    socket = connect({ host: settings.host!, port: settings.port, signal });
-    await once(socket, 'connect');
+    socket = await connectFrom(sources, settings.host!, (to) => openSocket(to, settings.port, signal), { signal });
     await SocksClient.createConnection({ proxy: settings, command: 'connect', destination, existing_socket: socket });
     return socket;
   } catch (error) {
@@ -34,6 +40,12 @@ async function openTunnel(proxy: URL, host: string, port: number, signal: AbortS
     const why = codeOf(error) ?? (error as Error).message;
     throw new HttpError('UNREACHABLE', `cannot be reached through the proxy (${why})`);
   }
+}
+
+async function openSocket(to: Connection, port: number, signal: AbortSignal): Promise<Socket> {
+  const socket = connect({ ...to, port, signal });
+  await once(socket, 'connect');
+  return socket;
 }
 
 function settingsOf({ protocol, hostname, port, username, password }: URL): SocksProxy {

@@ -102,7 +102,9 @@ class DgramBurstSocket implements BurstSocket {
       probe.close();
       if (!this.#isClosed) this.#events?.unreachable(endpoint, 0);
     });
-    probe.connect(endpointPort(endpoint, 0), zonedHost(endpoint, 0, this.family), () => probe.send(''));
+    const host = zonedHost(endpoint, 0, this.family);
+    const port = endpointPort(endpoint, 0);
+    probe.bind({ address: this.host, exclusive: true }, () => probe.connect(port, host, () => probe.send('')));
   }
 
   keepAlive(isNeeded: boolean): void {

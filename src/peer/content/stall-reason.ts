@@ -2,6 +2,7 @@
 
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { Sent } from '../../bittorrent/metainfo.ts';
+import { sourceProblem } from '../../net/source-addresses.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { AnnouncingStatus } from '../discovery/announcement.ts';
 import type { Candidates } from '../swarm/connecting/candidates.ts';
@@ -14,6 +15,7 @@ import type { OpenFile } from './content-state.ts';
 
 /** docs/reference/stalls.md explains each. */
 export type StallCode =
+  | 'NO_ADDRESS'
   | 'NO_PEERS'
   | 'UNREACHABLE'
   | 'NO_METADATA'
@@ -58,6 +60,8 @@ export interface StalledContent {
 export function stallReason(content: StalledContent): StallReason {
   const local = localReason(content);
   if (local) return local;
+  const loss = sourceProblem(content.scope.environment.sources);
+  if (loss) return { code: 'NO_ADDRESS', message: loss };
   const { code, message } = connectedReason(content) ?? webSeedReason(content) ?? unconnectedReason(content);
   const obstacle = content.download ? undefined : content.torrentUrls?.obstacle;
   return { code, message: obstacle ? `${message}; ${obstacle}` : message };

@@ -1,3 +1,5 @@
+import type { InterfaceChoice } from '../../net/discovery/local-interfaces.ts';
+import { chosenSources } from '../../net/source-addresses.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { openList } from '../urls/digests/open-list.ts';
 import { ConnectionSlots } from '../urls/server/connection-slots.ts';
@@ -15,9 +17,9 @@ import { untilBegun } from './until-begun.ts';
 export async function listedDigests(
   list: string,
   urls: readonly string[],
-  options: Pick<LocalGetOptions, 'headers' | 'timeoutMs' | 'onWarning'>,
+  options: Pick<LocalGetOptions, 'headers' | 'timeoutMs' | 'onWarning'> & InterfaceChoice,
 ): Promise<(url: string) => string> {
-  const scope = Scope.root();
+  const scope = Scope.root({ sources: chosenSources(options) });
   const headers = checkedHeaders(options.headers);
   const files = urls.map((url) => ({ url, headers, isConfined: false }));
   try {

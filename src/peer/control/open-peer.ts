@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
+import { chosenSources } from '../../net/source-addresses.ts';
 import { Logger, type LogSettings, SILENT } from '../../runtime/logger.ts';
 import { type Environment, Scope } from '../../runtime/scope.ts';
 import { ClusterFile } from '../discovery/cluster/cluster-file.ts';
@@ -87,7 +88,9 @@ async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<L
   const { path: dataFolder, release } = state;
   const { data = dataFolder, keeps, cluster, key = null, uploadRate, downloadRate, logging = SILENT } = options;
   const { machineData = data } = options;
-  const scope = Scope.root({ logger: new Logger(logging, 'peer'), ...options.environment });
+  // A simulated network has no real addresses.
+  const sources = options.network ? undefined : chosenSources({ host: options.host, interfaces: cluster.interfaces });
+  const scope = Scope.root({ logger: new Logger(logging, 'peer'), sources, ...options.environment });
   // The storage threads start while the rest of the peer loads.
   const storage = new Storage(dataFolder, scope, state.isTemporary);
   const [{ Peer }, { LocalPeer }, { PATH_KEYS_FILE, PathKeys }, { HASHES_FOLDER, HashMemory }, memory] =

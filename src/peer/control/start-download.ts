@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import type { ProxyVariables } from '../../net/http/proxy.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { fileFilter } from '../base/file-filter.ts';
@@ -48,6 +49,8 @@ export interface LocalGetOptions extends GetOptions {
   readonly isRepeated?: boolean | undefined;
   /** For a URL: true if somebody other than the peer's user asks. Files on the peer's own machine are refused then. */
   readonly isConfined?: boolean | undefined;
+  /** For a URL: the proxy variables of the program that asks, in place of the peer's own. */
+  readonly proxies?: ProxyVariables | undefined;
   /** For a URL: how long a silent or failing server is waited for. */
   readonly timeoutMs?: number | undefined;
 }

@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto';
 import { unescape as decodeLeniently } from 'node:querystring';
 import { repairedName } from '../../bittorrent/repaired-paths.ts';
+import type { ProxyVariables } from '../../net/http/proxy.ts';
 import { withoutSecrets } from '../base/web-url.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
@@ -29,6 +30,8 @@ export interface WebAddress {
   readonly headers: Readonly<Record<string, string>>;
   /** True if somebody other than the peer's user asks. No request may go to this machine then. */
   readonly isConfined: boolean;
+  /** Those of the program that has asked. They replace the peer's own. */
+  readonly proxies?: ProxyVariables | undefined;
 }
 
 /** @throws {UrlError} CANNOT_FETCH */

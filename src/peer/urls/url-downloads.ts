@@ -32,8 +32,9 @@ export interface AskOptions extends Omit<SessionOptions, 'web' | 'slots'> {
   readonly headers?: WebAddress['headers'] | undefined;
   /** A digest, or the path or URL of a list. With it, the URL is never taken for a torrent. */
   readonly sha256?: string | undefined;
-  /** See `WebAddress`. */
+  /** For these two, see `WebAddress`. */
   readonly isConfined?: boolean | undefined;
+  readonly proxies?: WebAddress['proxies'];
   readonly saveAs?: string | undefined;
   /** A download that is added paused shows its size, so the server is asked in spite of a digest. */
   readonly paused?: boolean | undefined;
@@ -125,8 +126,13 @@ export class UrlDownloads {
    * @throws {UrlError}; the signal's reason
    */
   async ask(text: string, options: AskOptions): Promise<Uint8Array | AskedFile> {
-    const { signal, isConfined = false } = options;
-    const address = { url: parseUrl(text).href, headers: checkedHeaders(options.headers), isConfined };
+    const { signal, isConfined = false, proxies } = options;
+    // The proxy could be any server on the peer's own machine.
+    if (isConfined && proxies) {
+      throw new UrlError('BAD_REQUEST', "only the peer's own user may choose a proxy; unset the proxy variables");
+    }
+    const headers = checkedHeaders(options.headers);
+    const address = { url: parseUrl(text).href, headers, isConfined, ...(proxies && { proxies }) };
     signal.throwIfAborted();
     const { web, slots } = this.#parts;
     const scope = this.#parts.scope.child();

@@ -10,6 +10,7 @@ import { type HttpTarget, httpRequest, literalAddressOf, type Route } from '../.
 import { HttpError, TunnelError } from '../../net/http/http-error.ts';
 import { isSocks, proxyFor, routeThrough } from '../../net/http/proxy.ts';
 import { MAX_HEAD_BYTES, tidyNextReply } from '../../net/http/tidy-head.ts';
+import { NoSourceError, type SourceAddresses } from '../../net/source-addresses.ts';
 import { checkAddresses } from '../swarm/web/web-client.ts';
 import { asWebError, WebError } from '../swarm/web/web-error.ts';
 import { isUnknownToProxy, mayBeProxyFailure, proxyAdvice } from './proxy-failure.ts';
@@ -30,6 +31,7 @@ export interface WebReply {
 
 export interface WebExtras {
   readonly cookies?: Cookies;
+  readonly sources?: SourceAddresses;
   /** Is called once a server or a proxy has accepted a connection. */
   readonly onConnect?: () => void;
 }
@@ -57,7 +59,8 @@ const PARSING = { insecureHTTPParser: true, maxHeaderSize: MAX_HEAD_BYTES };
 
 export function realWeb(variables: Variables = process.env): Web {
   const connections = new ConnectionPool({ idleMs: IDLE_MS });
-  return (address, headers, signal, extras) => ask(address, { ...extras, headers, signal, connections, variables });
+  return (address, headers, signal, extras) =>
+    ask(address, { ...extras, headers, signal, connections, variables: address.proxies ?? variables });
 }
 
 interface Request extends WebExtras {
@@ -69,7 +72,7 @@ interface Request extends WebExtras {
 
 async function ask(
   address: WebAddress,
-  { headers, signal, connections, variables, cookies, onConnect = () => {} }: Request,
+  { headers, signal, connections, variables, cookies, sources, onConnect = () => {} }: Request,
 ): Promise<WebReply> {
   const { url, credentials } = withoutLogin(address);
   /** The URL of the latest request, if the variables name a proxy for it. */
@@ -84,7 +87,9 @@ async function ask(
     proxied = target.url;
     const proxy = proxyFor(target.url, variables);
     if (!proxy) proxied = undefined;
-    const route = await (proxy ? routeThrough(proxy, target.url, signal) : connections.routeTo(target.url, signal));
+    const route = await (proxy
+      ? routeThrough(proxy, target.url, signal, sources)
+      : connections.routeTo(target.url, signal));
     const literal = literalAddressOf(target.url);
     const addresses = proxy && literal ? [{ address: literal, family: 0 }] : route.addresses;
     if (target.redirectedBy !== undefined) checkAddresses(target, { addresses });
@@ -94,7 +99,7 @@ async function ask(
     return route;
   };
   try {
-    const rules = { guard, maxRedirects: MAX_REDIRECTS, parsing: PARSING };
+    const rules = { guard, maxRedirects: MAX_REDIRECTS, parsing: PARSING, sources };
     const request = { signal, headers, credentials, cookies, onSocket, ...rules };
     const { status, response, redirects, target } = await httpRequest({ url }, request);
     const reply = { status, headers: response.headers, redirects, url: target.url, body: bodyOf(response) };
@@ -104,7 +109,7 @@ async function ask(
     }
     return mayBeProxyFailure(reply) ? { ...reply, proxyAdvice: proxyAdvice(target.url) } : reply;
   } catch (error) {
-    if (!proxied || !(error instanceof HttpError)) throw asWebError(error);
+    if (!proxied || !(error instanceof HttpError) || error.cause instanceof NoSourceError) throw asWebError(error);
     if (error instanceof TunnelError && isBusyProxy(error)) {
       const { status, headers } = error;
       return { status, headers, redirects: [], proxyAdvice: proxyAdvice(proxied), body: nothing() };

@@ -3,6 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { unmapped } from '../../../net/address.ts';
 import { loadNative } from '../../../net/platform.ts';
+import { type Connection, connectFrom } from '../../../net/source-addresses.ts';
 import { loadKernelRoundTrips } from '../../../net/tcp/tcp-distance.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { type Environment, Scope } from '../../../runtime/scope.ts';
@@ -30,19 +31,29 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
-    return await connectInTime(this.#environment.clock, endpoint, options, async (signal) => {
-      const link = new TcpPeerLink(endpoint, undefined, this.#environment);
+    const { clock, sources } = this.#environment;
+    return await connectInTime(clock, endpoint, options, async (signal) => {
       try {
-        link.socket.connect({ host: endpoint.host, port: endpoint.port });
-        await once(link.socket, 'connect', { signal });
+        return await connectFrom(sources, endpoint.host, (to) => this.#open(endpoint, to, signal), { signal });
       } catch (error) {
-        link.socket.destroy();
         if (codeOf(error) === 'ECONNREFUSED') options.onRefused?.();
         throw error;
       }
-      link.socket.setNoDelay(true);
-      return link;
     });
+  }
+
+  async #open(endpoint: PeerEndpoint, to: Connection, signal: AbortSignal): Promise<PeerLink> {
+    signal.throwIfAborted();
+    const link = new TcpPeerLink(endpoint, undefined, this.#environment);
+    try {
+      link.socket.connect({ ...to, port: endpoint.port });
+      await once(link.socket, 'connect', { signal });
+    } catch (error) {
+      link.socket.destroy();
+      throw error;
+    }
+    link.socket.setNoDelay(true);
+    return link;
   }
 
   async listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {

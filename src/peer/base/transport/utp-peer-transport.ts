@@ -1,6 +1,13 @@
 import { lookup } from 'node:dns/promises';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import { type AddressFamily, familyOf, isLoopback } from '../../../net/address.ts';
+import { familyOf, isLoopback } from '../../../net/address.ts';
+import {
+  type Connection,
+  connectFrom,
+  localAddressFor,
+  NoSourceError,
+  type SourceAddresses,
+} from '../../../net/source-addresses.ts';
 import type { SocketError } from '../../../net/udp/udp-socket.ts';
 import { SYSTEM_UTP, type UtpEnvironment, UtpSocket } from '../../../net/utp/utp-socket.ts';
 import type { UtpStream } from '../../../net/utp/utp-stream.ts';
@@ -25,17 +32,21 @@ const PORT_TRIES = 10;
  */
 export class UtpPeerTransport implements PeerTransport {
   readonly #environment: UtpEnvironment;
+  readonly #sources: SourceAddresses;
   readonly #sockets = new Set<UtpSocket>();
-  readonly #opening = new Map<AddressFamily, Promise<UtpSocket>>();
+  /** By their addresses. */
+  readonly #opening = new Map<string, Promise<UtpSocket>>();
   #onAdmitted: ((by: PeerEndpoint) => void) | undefined;
 
-  constructor(environment = SYSTEM_UTP) {
+  constructor(environment = SYSTEM_UTP, sources?: SourceAddresses) {
     this.#environment = environment;
+    this.#sources = sources;
   }
 
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
     return await connectInTime(this.#environment.clock, endpoint, options, async (signal) => {
-      const stream = await this.#request(endpoint, signal);
+      const request = (to: Connection) => this.#request(to, endpoint.port, signal);
+      const stream = await connectFrom(this.#sources, endpoint.host, request, { signal });
       try {
         const outcome = await untilAborted(stream.ready, signal);
         if (outcome === 'open') return new UtpPeerLink(endpoint, stream);
@@ -66,19 +77,29 @@ export class UtpPeerTransport implements PeerTransport {
   }
 
   admit({ host, port }: PeerEndpoint): void {
-    for (const socket of this.#sockets) if (socket.accept && socket.family === familyOf(host)) socket.knock(host, port);
+    for (const socket of this.#sockets) if (socket.accept && this.#maySend(socket, host)) socket.knock(host, port);
   }
 
   onAdmitted(listener: (by: PeerEndpoint) => void): void {
     this.#onAdmitted = listener;
   }
 
-  async #request({ host, port }: PeerEndpoint, signal: AbortSignal): Promise<UtpStream> {
+  #maySend(socket: UtpSocket, address: string): boolean {
+    if (socket.family !== familyOf(address)) return false;
+    try {
+      return !this.#sources || socket.host === localAddressFor(this.#sources, address);
+    } catch (error) {
+      if (error instanceof NoSourceError) return false;
+      throw error;
+    }
+  }
+
+  async #request({ host, localAddress }: Connection, port: number, signal: AbortSignal): Promise<UtpStream> {
     signal.throwIfAborted();
     const address = familyOf(host) ? host : (await untilAborted(lookup(host), signal)).address;
-    let socket = await this.#socketTowards(address);
+    let socket = await this.#socketTowards(address, localAddress);
     // Its last connection may have ended in between.
-    while (socket.isClosed) socket = await this.#socketTowards(address);
+    while (socket.isClosed) socket = await this.#socketTowards(address, localAddress);
     signal.throwIfAborted();
     return socket.connect(address, port);
   }
@@ -86,27 +107,24 @@ export class UtpPeerTransport implements PeerTransport {
   /**
    * Returns the socket that listens, if packets from there reach the address. Otherwise opens one that others share.
    */
-  async #socketTowards(address: string): Promise<UtpSocket> {
+  async #socketTowards(address: string, localAddress: string | undefined): Promise<UtpSocket> {
     const family = familyOf(address)!;
+    const host = localAddress ?? ANY_HOST[family];
+    const reaches = (socket: UtpSocket) => socket.family === family && isLoopback(socket.host) === isLoopback(address);
     for (const socket of this.#sockets) {
       if (socket.isClosed) this.#sockets.delete(socket);
-      else if (
-        socket.family === family &&
-        (socket.host === ANY_HOST[family] || isLoopback(socket.host) === isLoopback(address))
-      ) {
-        return socket;
-      }
+      else if (socket.host === host || (localAddress === undefined && reaches(socket))) return socket;
     }
-    let opening = this.#opening.get(family);
+    let opening = this.#opening.get(host);
     if (!opening) {
-      opening = UtpSocket.open(ANY_HOST[family], 0, this.#environment);
-      this.#opening.set(family, opening);
+      opening = UtpSocket.open(host, 0, this.#environment);
+      this.#opening.set(host, opening);
       opening
         .then(
           (socket) => this.#sockets.add(socket),
           () => {},
         )
-        .finally(() => this.#opening.delete(family));
+        .finally(() => this.#opening.delete(host));
     }
     return opening;
   }

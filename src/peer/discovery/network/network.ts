@@ -13,12 +13,14 @@ import {
 import { MdnsSocket, type ResponseListener } from '../../../net/discovery/mdns-socket.ts';
 import type { MdnsTrouble } from '../../../net/discovery/mdns-trouble.ts';
 import type { MulticastSocket } from '../../../net/discovery/multicast-socket.ts';
+import { chosenSources, LOOPBACK } from '../../../net/source-addresses.ts';
 import { type Closable, SocketSet } from '../../../net/udp/socket-set.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import type { MachineNetwork } from './machine-network.ts';
 import { SYSTEM_NETWORK } from './machine-network.ts';
 import { ANY_HOST, type OnDatagram, type RequestSocket } from './request-socket.ts';
+import { networkFrom } from './source-network.ts';
 
 const DOMAIN = '_swarmkeeper-peer._udp.local';
 /**
@@ -31,7 +33,7 @@ const MAX_UNSENT_OF_MAILBOX = 5_000;
 
 /** What the machine has now. */
 export interface Interfaces {
-  /** Those that the user chose (`--interface`), or else all. */
+  /** Those that the user chose (`--interface`, or else `--host`), or else all. */
   readonly chosen: readonly LocalInterface[];
   /** Those on which the peer accepts connections (`--host`). */
   readonly listening: readonly LocalInterface[];
@@ -109,6 +111,9 @@ export class Network {
   readonly isOwnAddress: (host: string) => boolean;
   /** The name that the user has given this machine, in place of its host name. */
   chosenName: string | undefined;
+  readonly #sources: readonly string[] | undefined;
+  /** The addresses on which to search. `--host` alone also finds a cluster on loopback. */
+  readonly #chosen: readonly string[] | undefined;
   readonly #sockets = new Set<Sockets<Closable>>();
   readonly #moves = new Emitter<readonly string[]>();
   #seen: Interfaces;
@@ -118,8 +123,11 @@ export class Network {
   constructor(settings: NetworkSettings) {
     this.settings = settings;
     this.chosenName = settings.chosenName;
-    this.machine = settings.machine ?? SYSTEM_NETWORK;
     this.scope = settings.scope?.child() ?? Scope.root();
+    const sources = chosenSources(settings);
+    this.machine = settings.machine ?? (sources ? networkFrom(sources, this.scope) : SYSTEM_NETWORK);
+    this.#chosen = settings.interfaces ?? (sources && [...new Set([...sources, LOOPBACK[4]])]);
+    this.#sources = sources;
     this.isOwnAddress = ownAddressCheck(this.machine.interfaces, this.scope.clock);
     this.#seen = this.#look();
     const addresses = () => reachableAddresses(this.machine.interfaces());
@@ -168,7 +176,8 @@ export class Network {
 
   /** Lends multicast DNS on all chosen interfaces until `close`. That is `mdns`, if it is open and uses all of them. */
   borrowMdns(onResponse: ResponseListener): Pick<MdnsSocket, 'send' | 'close'> {
-    const { host = ANY_HOST[6], interfaces } = this.settings;
+    const { host = ANY_HOST[6] } = this.settings;
+    const interfaces = this.#chosen;
     const shared = host === ANY_HOST[6] ? this.#mdns : undefined;
     const mdns = shared ?? new MdnsSocket({ interfaces, domain: DOMAIN, network: this.machine, scope: this.scope });
     const stopListening = mdns.onResponse(onResponse);
@@ -257,18 +266,15 @@ export class Network {
   /** Our groups are always IPv4. */
   #groupHosts(): readonly string[] {
     const all = Object.values(this.machine.interfaces()).flatMap((each) => each ?? []);
-    return (
-      this.settings.interfaces ?? [...new Set(all.flatMap(({ family, address }) => (family === 'IPv4' ? address : [])))]
-    );
+    return this.#chosen ?? [...new Set(all.flatMap(({ family, address }) => (family === 'IPv4' ? address : [])))];
   }
 
   #look(): Interfaces {
-    const { interfaces } = this.settings;
     const all = this.machine.interfaces();
     return {
-      chosen: localInterfaces({ interfaces }, all),
+      chosen: localInterfaces({ interfaces: this.#chosen }, all),
       listening: localInterfaces(this.settings, all),
-      addresses: interfaces ?? reachableAddresses(all),
+      addresses: this.#sources ?? reachableAddresses(all),
       macs: new Map(Object.values(all).flatMap((each = []) => each.map(({ address, mac }) => [address, mac]))),
     };
   }

@@ -3,6 +3,7 @@ import { type HttpTarget, httpRequest } from '../../../net/http/http-client.ts';
 import { HttpError, type HttpErrorCode } from '../../../net/http/http-error.ts';
 import { decompress, readBody } from '../../../net/http/reply-body.ts';
 import { withTimeLimits } from '../../../net/http/time-limits.ts';
+import type { SourceAddresses } from '../../../net/source-addresses.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { HostAddress } from './tracker-address.ts';
 import { stopped, TrackerError, type TrackerErrorCode } from './tracker-error.ts';
@@ -27,6 +28,7 @@ export interface HttpGetOptions {
   readonly follow?: ((to: URL, redirectedBy: string, signal: AbortSignal) => Promise<HostAddress[]>) | undefined;
   /** Trusted CA certificates in PEM format, instead of the system's. */
   readonly ca?: string | undefined;
+  readonly sources?: SourceAddresses;
   /** For the API of an instance. */
   readonly token?: string | undefined;
 }
@@ -41,7 +43,7 @@ export interface HttpReply {
  * @throws {TrackerError} UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
  */
 export async function httpGet(url: string, options: HttpGetOptions): Promise<HttpReply> {
-  const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca, at, follow, token } = options;
+  const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca, at, follow, token, sources } = options;
   const first = new URL(url);
   // It changes with each redirect.
   let { host } = first;
@@ -54,7 +56,7 @@ export async function httpGet(url: string, options: HttpGetOptions): Promise<Htt
     const credentials = token === undefined ? undefined : { authorization: `Bearer ${token}` };
     const secureContext = ca === undefined ? undefined : clientTls({ ca });
     const request = { signal, headers: HEADERS, credentials, maxRedirects: MAX_REDIRECTS, guard, secureContext };
-    const { status, response } = await httpRequest({ url: first }, request);
+    const { status, response } = await httpRequest({ url: first }, { ...request, sources });
     const body = await readBody(response, maxBytes);
     const encoding = response.headers['content-encoding'] ?? 'identity';
     return { status, body: encoding === 'identity' ? body : await decompress(body, maxBytes) };

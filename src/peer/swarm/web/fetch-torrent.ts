@@ -25,7 +25,7 @@ export async function fetchTorrent(scope: Scope, url: URL, infoHash: Uint8Array)
 }
 
 async function fetchBytes(scope: Scope, url: URL): Promise<Uint8Array> {
-  const client = new WebClient();
+  const client = new WebClient(scope);
   try {
     return await withTimeLimits(
       scope,

@@ -41,7 +41,7 @@ export function fileToProbe({ info, picker, scope }: DownloadStatus, offered: Pi
  * @throws {WebError}
  */
 export async function probe(scope: Scope, url: URL, size: number): Promise<void> {
-  const client = new WebClient(lookUp);
+  const client = new WebClient(scope, lookUp);
   scope.defer(() => client.close());
   const reader = new WebReader({ client, sizeOf: () => size, urlOf: () => url, answered() {}, received() {} }, scope);
   await reader.read(0, 0, 1);

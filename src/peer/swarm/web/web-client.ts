@@ -6,6 +6,8 @@ import {
   httpRequest,
   type Route,
 } from '../../../net/http/http-client.ts';
+import type { SourceAddresses } from '../../../net/source-addresses.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { refusalToFetch } from '../../base/named-by-strangers.ts';
 import { asWebError, WebError } from './web-error.ts';
 
@@ -19,8 +21,10 @@ export interface WebRequest extends Pick<HttpRequest, 'signal' | 'mayDowngrade'>
 /** Fetches files over connections that stay open, under the rules for addresses from strangers. */
 export class WebClient {
   readonly #pool: ConnectionPool;
+  readonly #sources: SourceAddresses;
 
-  constructor(lookUp?: LookUp) {
+  constructor({ environment }: Scope, lookUp?: LookUp) {
+    this.#sources = environment.sources;
     this.#pool = new ConnectionPool({ lookUp, looksUpOnce: true });
   }
 
@@ -36,7 +40,8 @@ export class WebClient {
       return route;
     };
     try {
-      return await httpRequest(first, { signal, headers, maxRedirects: MAX_REDIRECTS, mayDowngrade, guard });
+      const rules = { maxRedirects: MAX_REDIRECTS, mayDowngrade, guard, sources: this.#sources };
+      return await httpRequest(first, { signal, headers, ...rules });
     } catch (error) {
       throw asWebError(error);
     }

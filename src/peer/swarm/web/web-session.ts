@@ -78,7 +78,7 @@ export class WebSession implements BlockSource, ReaderOwner {
   readonly pieces: RemotePieces;
   readonly downMeter: SpeedMeter;
   readonly run: PieceRun;
-  readonly client = new WebClient();
+  readonly client: WebClient;
   readonly urlOf: (file: number) => URL;
   readonly requestBytes = BLOCK_BYTES;
   readonly isExact = false;
@@ -112,6 +112,7 @@ export class WebSession implements BlockSource, ReaderOwner {
     this.number = number;
     this.judged = judged;
     this.urlOf = urlOf;
+    this.client = new WebClient(download.scope);
     this.run = seed.run;
     this.downMeter = new SpeedMeter(download.now());
     this.pieces = new RemotePieces(download.info.pieceCount, download.picker);

@@ -28,7 +28,7 @@ export async function openList(
   if (!isWebUrl(text)) return new DigestList(await readList(text), text);
   const url = parseUrl(text);
   const headers = files.find((file) => URL.parse(file.url)?.origin === url.origin)?.headers ?? {};
-  const session = new ServerSession({ url: url.href, headers, isConfined: files[0].isConfined }, options);
+  const session = new ServerSession({ ...files[0], url: url.href, headers }, options);
   const bytes = await askForSmallFile(session, MAX_LIST_BYTES, 'a list of digests', scope);
   return new DigestList(decodeUserText(bytes, LIST_TEXT), shownUrl(url));
 }

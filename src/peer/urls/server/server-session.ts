@@ -124,7 +124,7 @@ export class ServerSession {
     };
     let isFirstByte = from === 0;
     const connected = Promise.withResolvers<void>();
-    const extras = { cookies: this.#cookies, onConnect: connected.resolve };
+    const extras = { cookies: this.#cookies, sources: scope.environment.sources, onConnect: connected.resolve };
     const asked = web(this.address, headers, scope.signal, extras);
     await this.#unlessSilent(Promise.race([connected.promise, asked]), false, scope);
     const reply = await this.#unlessSilent(asked, isFirstByte, scope);

@@ -38,9 +38,9 @@ export interface ConnectOptions {
 
 /** The peer that `swarmkeeper peer` runs. Unlike one from `openPeer`, it receives the offers of other machines. */
 export interface RunningPeer extends PeerControl {
-  /** Lists the offers that wait for a decision. Those of machines with the peer's key need none. */
+  /** Lists the offers that wait for a decision. Those of `send` appear once their sender has confirmed the code. With a key, none waits. */
   offers(): Promise<WaitingOffer[]>;
-  /** Resolves once the download has begun. The sender's user may have to confirm the code first. */
+  /** Resolves once the download has begun. */
   acceptOffer(offer: WaitingOffer, options?: AcceptOptions): Promise<ContentHandle>;
 }
 

@@ -51,7 +51,7 @@ export interface PeerControl extends AsyncDisposable {
   /**
    * Asks other machines that run `swarmkeeper peer` to download a complete content. Each call makes them check again
    * that they have it. A peer of `openPeer` asks for as long as it has the content and runs. `swarmkeeper peer` stores
-   * the delivery, and machines that are off get it within 8 days.
+   * the delivery, and machines that are off get it within 8 days. For a private content, that needs a key.
    * @param to names of machines, their labels or IP addresses, or `all`
    */
   offer(sha1: string, to: readonly string[], options?: OfferOptions): Promise<Delivery>;
@@ -247,6 +247,8 @@ export interface DeliverySummary {
   readonly state: 'open' | 'held' | 'complete' | 'declined' | 'expired' | 'withdrawn';
   /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
   readonly until: number | null;
+  /** Set if it is private and has no key. You confirm each machine, and it waits for none that is off. */
+  readonly needsConfirmation?: boolean | undefined;
   /** Machines. A target that nobody answers to counts as one. */
   readonly done: number;
   readonly total: number;
@@ -531,10 +533,28 @@ export interface SendOptions
    * options and outcomes, and `completed` waits for them too.
    */
   readonly keepOthers?: boolean | undefined;
+  /**
+   * Needed to send privately without a key; otherwise the call rejects with NEEDS_KEY. It is called once for each
+   * machine, which learns neither a name nor a byte before the answer. If it throws, that machine is rejected.
+   */
+  readonly confirm?: Confirm | undefined;
+}
+
+/** Returns true if the machine that the user means shows this code. */
+export type Confirm = (question: CodeQuestion) => boolean | Promise<boolean>;
+
+export interface CodeQuestion {
+  /** Of the machine, as it claims. */
+  readonly name: string;
+  readonly host: string;
+  /** Such as `1234 5678`. */
+  readonly code: string;
+  /** Aborts if the machine has gone, so that no answer is needed. */
+  readonly signal: AbortSignal;
 }
 
 /** `update`, `keepEdits` and `follow` exclude each other. For a public content, only its publisher can give them. */
-export interface OfferOptions extends Pick<SendOptions, 'update' | 'keepEdits' | 'keepOthers'> {
+export interface OfferOptions extends Pick<SendOptions, 'update' | 'keepEdits' | 'keepOthers' | 'confirm'> {
   /**
    * Asks the machines to follow a content that is watched here. The offer then lasts through all its versions, and a
    * machine is `done` while it follows and has a whole version.
@@ -665,7 +685,7 @@ export interface MachineStatus {
   readonly name: string;
   /** null until it answers. */
   readonly host: string | null;
-  /** `silent`: no report for a while, or none yet. `asked`: its user has not decided yet. */
+  /** `silent`: no report for a while, or none yet. `asked`: you have not confirmed its code, or its user has not decided. */
   readonly state: 'silent' | 'asked' | 'declined' | 'downloading' | 'paused' | 'done';
   readonly bytesDone: number;
   readonly bytesPerSecond: number;

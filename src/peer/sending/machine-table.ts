@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Emitter } from '../../runtime/emitter.ts';
-import { absentIdOf, absentOf, isAt, MachineIds, pairUp } from '../discovery/machine-ids.ts';
+import { absentIdOf, absentOf, isAt, type Likeness, MachineIds, pairUp } from '../discovery/machine-ids.ts';
 import { cardAt, cardsOf } from './network-cards.ts';
 import type { Hello, Report } from './offer-messages.ts';
 import type { SeenMachine, SeenMachines } from './seen-machines.ts';
@@ -20,7 +20,7 @@ const PRESENT_MS = 12_000;
 const FRESH_MS = 100;
 /** A machine is present for this long after a report. It reports every second. */
 export const SILENT_MS = 5_000;
-/** The file of seen machines is written at most this often, unless a search begins or ends. */
+/** The file of seen machines is written and read at most this often, unless a search begins or ends. */
 const SAVE_MS = 5_000;
 /** A machine that keeps answering is saved again after this time. */
 const RENEW_MS = 3_600_000;
@@ -64,6 +64,9 @@ export class MachineTable {
   readonly #refusing = { ids: new MachineIds(), rows: new Map<string, Row>() };
   /** The file, as of the last `recall`. */
   #remembered: readonly SeenMachine[] = [];
+  /** The identities that the user has forgotten, as of the last look at the file. */
+  #forgotten = new Set<string>();
+  #lookedAtMs = Number.NEGATIVE_INFINITY;
   /** What the file still lacks, by id. */
   readonly #unsaved = new Map<string, KnownMachine>();
   #savedAtMs = Number.NEGATIVE_INFINITY;
@@ -85,7 +88,7 @@ export class MachineTable {
     return Array.from(this.#refusing.rows.values(), ({ machine }) => machine);
   }
 
-  /** The machines of this network that have read this peer's offers lately, and do not now. */
+  /** The machines of this network that have read this peer's offers before, and do not now. */
   get absent(): readonly KnownMachine[] {
     this.#absent ??= this.#findAbsent(this.#remembered);
     return this.#absent;
@@ -123,6 +126,11 @@ export class MachineTable {
     this.#options.seen?.forgetOne(machine);
     this.recall();
     return true;
+  }
+
+  /** Returns whether the user has forgotten a machine. Any of her commands may have done that. */
+  isForgotten({ machine }: Likeness): boolean {
+    return this.#forgotten.has(machine);
   }
 
   /** Returns one of `present`. */
@@ -209,6 +217,7 @@ export class MachineTable {
   /** Reads the file again when a search begins. Other commands add machines to it, and the user forgets some. */
   recall(): void {
     this.#remembered = this.#read();
+    this.#readForgotten();
     this.#changed();
   }
 
@@ -219,6 +228,7 @@ export class MachineTable {
   expire(isAhead = false): void {
     const { clock, tracker } = this.#options;
     if (!isAhead && clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
+    if (clock.now() - this.#lookedAtMs >= SAVE_MS) this.#readForgotten();
     this.#removeSilent();
     if (isAhead) for (const id of this.#unsaved.keys()) if (!this.get(id)) this.#unsaved.delete(id);
     for (const [id, row] of this.#accepting.rows) {
@@ -256,6 +266,17 @@ export class MachineTable {
     return [...unsaved, ...absentOf(this.#options.seen?.read() ?? [], unsaved)];
   }
 
+  #readForgotten(): void {
+    this.#lookedAtMs = this.#options.clock.now();
+    const forgotten = this.#options.seen?.readForgotten() ?? new Set<string>();
+    // These count again, although the file does not say so yet.
+    for (const { machine } of this.#unsaved.values()) forgotten.delete(machine);
+    if (isDeepStrictEqual(forgotten, this.#forgotten)) return;
+    this.#forgotten = forgotten;
+    this.#remembered = this.#remembered.filter((machine) => !this.isForgotten(machine));
+    this.#changed();
+  }
+
   #removeSilent(): void {
     const nowMs = this.#options.clock.now();
     const rows = [...this.#accepting.rows.values(), ...this.#refusing.rows.values()];
@@ -275,6 +296,7 @@ export class MachineTable {
   #changed(machine?: KnownMachine): void {
     this.#absent = undefined;
     if (machine) this.#unsaved.set(machine.id, machine);
+    if (machine) this.#forgotten.delete(machine.machine);
     this.changes.emit(machine);
   }
 

@@ -1,6 +1,6 @@
 // A delivery's one map from machine to outcome. A machine gets its line when the table of machines shows that a target
 // includes it, present or absent. It keeps the line while it is off, restarts or changes its address, and through all
-// runs of the delivery. Commands, lists and pages show the rows of this map.
+// runs of the delivery, until the user forgets it. Commands, lists and pages show the rows of this map.
 
 import { isDeepStrictEqual } from 'node:util';
 import { Emitter } from '../../runtime/emitter.ts';
@@ -8,16 +8,7 @@ import type { Environment } from '../../runtime/scope.ts';
 import { compareNames } from '../../runtime/text/name-order.ts';
 import { firstAfter } from '../../runtime/wakeup.ts';
 import { STALL_MS } from '../content/stall.ts';
-import {
-  absentIdOf,
-  absentOf,
-  isAbsentId,
-  isAmong,
-  isAt,
-  type Likeness,
-  MAX_MACHINES,
-  pairUp,
-} from '../discovery/machine-ids.ts';
+import { absentIdOf, absentOf, isAbsentId, isAmong, isAt, type Likeness, pairUp } from '../discovery/machine-ids.ts';
 import { AddressPins, type StoredPins } from './address-pins.ts';
 import type { MachineSearch } from './machine-search.ts';
 import { type KnownMachine, type MachineTable, SILENT_MS } from './machine-table.ts';
@@ -380,7 +371,6 @@ export class Recipients {
     const likeness = { machine, name, host, addresses: present.contact?.hello.addresses };
     const former = this.#formerSelf(table, likeness, targets);
     if (former) this.#lines.delete(former.id);
-    else if (this.#lines.size >= MAX_MACHINES) return undefined;
     // At a new address it may be a clone, so it must report again.
     const isInDoubt = former?.outcome?.state === 'done' && !isAt(likeness, former.host);
     const isNamedAgain = targets.some((target) => isAddress(target) && !former?.targets.includes(target));
@@ -422,6 +412,10 @@ export class Recipients {
       next.isUnexpected = false;
       this.#lines.delete(id);
     }
+    for (const line of this.#lines.values()) {
+      const isAwaited = !line.outcome && !table.get(line.id) && !line.targets.some(isAddress);
+      if (isAwaited && table.isForgotten(line)) this.#lines.delete(line.id);
+    }
     const away = [...this.#lines.values()].filter(({ id }) => !table.get(id));
     const absent = table.absent.map((each) => ({ ...each, targets: this.targetsOf(each) }));
     const meant = absent.filter((each) => this.#admits(each, each.targets));
@@ -440,7 +434,7 @@ export class Recipients {
     let id = absentIdOf(owed);
     // Clones behind one address have the same.
     for (let number = 2; this.#lines.has(id); number++) id = `${absentIdOf(owed)}-${number}`;
-    if (this.#lines.size < MAX_MACHINES) this.#lines.set(id, { id, machine, name, host, targets, outcome });
+    this.#lines.set(id, { id, machine, name, host, targets, outcome });
   }
 
   /** Returns the targets that need a row of their own. */

@@ -29,7 +29,7 @@ const owedAt = (host, outcome?) => ({ ...seenAt(host), targets: ['lab'], outcome
 function deliveryTo(t, targets, { remembered = [], hasLongList = false, ...options } = {}) {
   const { scope, clock } = testScope(t);
   const network = { isOnLink: () => true, isOwnAddress: () => false };
-  const seen = { read: () => remembered, add: () => false, moved() {} };
+  const seen = { read: () => remembered, readForgotten: () => new Set(), add: () => false, moved() {} };
   const table = new MachineTable({ clock, network, seen, hasKey: true });
   const to = targets.split(',');
   const begin = () => {
@@ -213,7 +213,7 @@ test('a slow, busy or finished machine has no stall', (t) => {
 
 const stored = (t, machines = [], remembered = []) => deliveryTo(t, 'lab', { isStored: true, machines, remembered });
 
-test('a machine stays owed when the table forgets it, and keeps one line at a new address', (t) => {
+test('a machine stays owed when it leaves the table, and keeps one line at a new address', (t) => {
   const { report, states, pass } = stored(t);
   report('pc', A);
   pass(GONE_MS);

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { absentOf } from '../discovery/machine-ids.ts';
-import { MAX_SEEN, REMEMBERED_MS, type SeenMachine, SeenMachines } from './seen-machines.ts';
+import { MAX_UNLABELLED, type SeenMachine, SeenMachines } from './seen-machines.ts';
 
 const seen = (name: string, host: string, more: Partial<SeenMachine> = {}): SeenMachine => ({
   machine: name,
@@ -32,21 +32,28 @@ test('a machine is remembered once for all its logins, but clones and peers with
   assert.deepEqual(hosts(file.read()), ['1', '2', '3']);
 });
 
-test('machines are remembered for each key, until they are forgotten or too old', () => {
+test('machines are remembered for each key, until they are forgotten, however long ago they were seen', () => {
   const path = join(temporaryFolder(), 'data', 'machines.json');
   const own = new SeenMachines(path, 'own', Scope.root());
   const other = new SeenMachines(path, 'other', Scope.root());
-  own.add([
-    seen('a', '1', { labels: ['lab'] }),
-    seen('b', '2'),
-    seen('c', '3', { seenAt: Date.now() - REMEMBERED_MS }),
-  ]);
+  own.add([seen('a', '1', { labels: ['lab'] }), seen('b', '2'), seen('c', '3', { seenAt: 0 })]);
   other.add([seen('d', '4')]);
   own.add([seen('b', '5')]);
-  assert.deepEqual([hosts(own.read()), hosts(other.read())], [['1', '5'], ['4']]);
-  assert.deepEqual([own.forget('lab'), own.forget('lab'), hosts(own.read())], [['a'], [], ['5']]);
-  own.add(Array.from({ length: MAX_SEEN + 1 }, (_, i) => seen(`${i}`, `${i}`)));
-  assert.ok(own.read().length <= MAX_SEEN);
+  assert.deepEqual([hosts(own.read()), hosts(other.read())], [['1', '3', '5'], ['4']]);
+  assert.deepEqual([own.forget('lab'), own.forget('lab'), hosts(own.read())], [['a'], [], ['3', '5']]);
+  assert.deepEqual([...own.readForgotten()], ['a']);
+  own.add([seen('a', '1')]);
+  assert.deepEqual([...own.readForgotten()], []);
+});
+
+test('the limit drops no machine with a label', () => {
+  const file = new SeenMachines(join(temporaryFolder(), 'machines.json'), 'own', Scope.root());
+  const many = (prefix: string, more = {}) =>
+    Array.from({ length: MAX_UNLABELLED + 1 }, (_, i) => seen(`${prefix}${i}`, `${prefix}${i}`, more));
+  file.add(many('pc', { labels: ['room'], seenAt: 0 }));
+  file.add(many('guest'));
+  const labelled = file.read().filter(({ labels }) => labels.length > 0);
+  assert.deepEqual([labelled.length, file.read().length], [MAX_UNLABELLED + 1, 2 * MAX_UNLABELLED + 1]);
 });
 
 test('a damaged file is replaced, and one of a newer release is left alone', () => {

@@ -14,10 +14,11 @@ import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, hasSameLabels, isSameAddress, type Named, sentAs } from './targets.ts';
 
-/** A machine that has not answered for this long is still known, but no longer missed. It covers a weekly lesson. */
+/** The term of a stored delivery. */
 export const REMEMBERED_MS = 8 * 24 * 3_600_000;
-/** Beyond this, the machines that were seen longest ago are forgotten. */
-export const MAX_SEEN = 1_000;
+/** Beyond this, the machines without a label that were seen longest ago are dropped. One with a label never is. */
+export const MAX_UNLABELLED = 1_000;
+const MAX_FORGOTTEN = 4_096;
 const VERSION = 1;
 
 /** A machine that could be sent to. */
@@ -32,11 +33,23 @@ interface Line extends SeenMachine {
   readonly circle: string;
 }
 
-/** The machines that answered in earlier runs, in a file that all commands of a user share. */
+interface Stored {
+  readonly machines: readonly Line[];
+  /** The identities of the machines that the user has forgotten, so that open deliveries stop waiting for them. */
+  readonly forgotten: readonly string[];
+}
+
+const EMPTY: Stored = { machines: [], forgotten: [] };
+
+/**
+ * The machines that answered in earlier runs, in a file that all commands of a user share. A machine counts until the
+ * user forgets it.
+ */
 export class SeenMachines {
   readonly #path: string;
   readonly #circle: string;
   readonly #environment: Environment;
+  #hasWarned = false;
 
   /** @param circle stands for the group and the key; machines of other circles are kept, but not returned */
   constructor(path: string, circle: string, environment: Environment) {
@@ -47,36 +60,41 @@ export class SeenMachines {
 
   /** Returns the machines that are missed if they do not answer. */
   read(): SeenMachine[] {
-    const nowMs = this.#environment.clock.unixMs();
-    return this.readAll().filter(({ seenAt }) => nowMs - seenAt < REMEMBERED_MS);
+    return (this.#load() ?? EMPTY).machines.filter(({ circle }) => circle === this.#circle);
   }
 
-  /** Returns all machines that the user has not forgotten. */
   readAll(): SeenMachine[] {
-    return (this.#lines() ?? []).filter(({ circle }) => circle === this.#circle);
+    return this.read();
+  }
+
+  /** Returns the identities of the machines that the user has forgotten, and that have not answered since. */
+  readForgotten(): Set<string> {
+    return new Set(this.#load()?.forgotten);
   }
 
   /** Adds the machines, in place of their earlier lines. @returns false after a failure, which is only logged */
   add(present: readonly SeenMachine[]): boolean {
-    const lines = this.#lines();
-    if (lines === undefined) return false;
+    const stored = this.#load();
+    if (stored === undefined) return false;
+    const lines = stored.machines;
     const circle = this.#circle;
     const own = lines.filter((each) => each.circle === circle);
     const latest = oneLoginEach([...present.map((each) => ({ ...each, circle })), ...absentOf(own, present)]);
-    return this.#tryToWrite([...latest, ...lines.filter((each) => each.circle !== circle)]);
+    return this.#tryToWrite({ ...stored, machines: [...latest, ...lines.filter((each) => each.circle !== circle)] });
   }
 
   /** Removes the former address of a machine, unless fewer than `least` of its clones would remain. */
   moved({ machine, host }: SeenMachine, least: number): void {
-    const lines = this.#lines() ?? [];
+    const { machines: lines, forgotten } = this.#load() ?? EMPTY;
     const alike = lines.filter((each) => each.circle === this.#circle && each.machine === machine);
     const former = alike.find((each) => each.host === host);
-    if (former && alike.length > least) this.#tryToWrite(lines.filter((each) => each !== former));
+    if (former && alike.length > least)
+      this.#tryToWrite({ machines: lines.filter((each) => each !== former), forgotten });
   }
 
-  #tryToWrite(lines: readonly Line[]): boolean {
+  #tryToWrite(stored: Stored): boolean {
     try {
-      this.#write(lines);
+      this.#write(stored);
       return true;
     } catch (error) {
       this.#environment.logger.debug(`cannot save the machines that were seen: ${error}`);
@@ -90,42 +108,54 @@ export class SeenMachines {
    * @throws the system's error
    */
   forget(target: string): string[] {
-    const lines = this.#lines() ?? [];
     const isMeant = (each: Line) => answersTo(each, sentAs(target)) || isSameAddress(each.host, target);
-    const names = lines.filter(isMeant).map(({ name }) => name);
-    if (names.length > 0) this.#write(lines.filter((each) => !isMeant(each)));
-    return names;
+    return this.#forget((lines) => lines.filter(isMeant)).map(({ name }) => name);
   }
 
   /** Forgets one machine of this circle, and none of its namesakes. @throws the system's error */
   forgetOne({ machine, host }: Likeness): void {
-    const lines = this.#lines() ?? [];
-    const line = lines.find((each) => each.circle === this.#circle && each.machine === machine && each.host === host);
-    if (line) this.#write(lines.filter((each) => each !== line));
+    const isMeant = (each: Line) => each.circle === this.#circle && each.machine === machine && each.host === host;
+    this.#forget((lines) => lines.filter(isMeant).slice(0, 1));
   }
 
   /** The names and labels that `forget` takes. */
   get names(): string[] {
-    return (this.#lines() ?? []).flatMap(({ name, labels }) => [name, ...labels]);
+    return (this.#load() ?? EMPTY).machines.flatMap(({ name, labels }) => [name, ...labels]);
   }
 
-  /** Returns undefined if a newer release wrote the file. */
-  #lines(): Line[] | undefined {
-    const { logger } = this.#environment;
+  #forget(choose: (lines: readonly Line[]) => Line[]): Line[] {
+    const stored = this.#load() ?? EMPTY;
+    const chosen = choose(stored.machines);
+    if (chosen.length === 0) return [];
+    const machines = stored.machines.filter((each) => !chosen.includes(each));
+    this.#write({ machines, forgotten: [...stored.forgotten, ...chosen.map(({ machine }) => machine)] });
+    return chosen;
+  }
+
+  /** Returns undefined if the file must not be replaced: a newer release wrote it, or it cannot be read now. */
+  #load(): Stored | undefined {
     try {
-      const { version, machines } = JSON.parse(readFileSync(this.#path, 'utf8'));
+      const { version, machines, forgotten = [] } = JSON.parse(readFileSync(this.#path, 'utf8'));
       if (version > VERSION) return undefined;
-      return (machines as unknown[]).filter(isLine);
+      return { machines: machines.filter(isLine), forgotten: forgotten.filter(isText) };
     } catch (error) {
-      if (codeOf(error) !== 'ENOENT') logger.debug(`ignoring ${this.#path}: ${error}`);
-      return [];
+      if (codeOf(error) === 'ENOENT') return EMPTY;
+      if (!this.#hasWarned)
+        this.#environment.logger.warn(`cannot read ${this.#path}, so machines that are off are not missed: ${error}`);
+      this.#hasWarned = true;
+      const isDamaged = error instanceof SyntaxError || error instanceof TypeError;
+      return isDamaged ? EMPTY : undefined;
     }
   }
 
-  #write(lines: readonly Line[]): void {
-    const machines = lines.toSorted((a, b) => b.seenAt - a.seenAt).slice(0, MAX_SEEN);
+  #write(stored: Stored): void {
+    const latestFirst = stored.machines.toSorted((a, b) => b.seenAt - a.seenAt);
+    const dropped = new Set(latestFirst.filter(({ labels }) => labels.length === 0).slice(MAX_UNLABELLED));
+    const machines = latestFirst.filter((each) => !dropped.has(each));
+    const kept = new Set(machines.map(({ machine }) => machine));
+    const forgotten = [...new Set(stored.forgotten).difference(kept)].slice(-MAX_FORGOTTEN);
     makeFolder(dirname(this.#path), PRIVATE_FOLDER);
-    const text = JSON.stringify({ version: VERSION, machines });
+    const text = JSON.stringify({ version: VERSION, machines, forgotten });
     // It is synced, because a delivery after a power cut would otherwise miss no machine.
     replaceFileSync(this.#path, text, { hasOtherWriters: true });
   }
@@ -152,7 +182,9 @@ function oneLoginEach(lines: readonly Line[]): Line[] {
 function isLine(value: unknown): value is Line {
   const { machine, name, host, card = '', circle, labels, seenAt } = (value ?? {}) as Partial<Line>;
   if (!Array.isArray(labels) || typeof seenAt !== 'number') return false;
-  return [machine, name, host, card, circle, ...labels].every(
-    (text) => typeof text === 'string' && text.length <= MAX_TEXT_BYTES,
-  );
+  return [machine, name, host, card, circle, ...labels].every(isText);
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === 'string' && value.length <= MAX_TEXT_BYTES;
 }

@@ -4,7 +4,7 @@ import type { Scope } from '../runtime/scope.ts';
 /** Node has no event for this, so look this often. A look takes a fraction of a millisecond. */
 export const LOOK_MS = 2_000;
 /** If this much time passed between two looks, the machine was asleep. */
-const ASLEEP_MS = 60_000;
+export const ASLEEP_MS = 60_000;
 
 /** Returns the addresses at which other machines can reach this one, without zones. */
 export function reachableAddresses(interfaces = networkInterfaces()): string[] {

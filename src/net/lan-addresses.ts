@@ -35,12 +35,17 @@ export function lastingAddresses(
   return ranked(interfaces, routed, temporary).flatMap(({ address, isFit }) => (isFit ? [address] : []));
 }
 
+/** Judges by the name of the interface. */
+export function isVirtualCard(name: string): boolean {
+  return VIRTUAL.test(name);
+}
+
 function ranked(interfaces: ReturnType<typeof networkInterfaces>, routed: string[], temporary: string[]) {
   const all = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
     addresses
       .filter(({ internal, address }) => !internal && !IPV6_LINK_LOCAL.test(address))
       .map(({ address, family }) => {
-        const faults = [isIpv4LinkLocal(address), VIRTUAL.test(name), temporary.includes(address)];
+        const faults = [isIpv4LinkLocal(address), isVirtualCard(name), temporary.includes(address)];
         const flaws = [...faults, family === 'IPv6', !routed.includes(name), addressKind(address) !== 'private'];
         const rank = flaws.reduce((sum, flaw) => 2 * sum + Number(flaw), 0);
         return { address, rank, isFit: !faults.includes(true) };

@@ -139,10 +139,16 @@ export class MdnsSocket {
     this.#sendEach(this.#notice('question', topic, data), card);
   }
 
-  /** Like `ask`, but a socket that shares several networks with this one hears the question in each of them. */
-  askOnEachCard(topic: string, data: Uint8Array): void {
+  /**
+   * Like `ask`, but a socket that shares several networks with this one hears the question in each of them.
+   * @param dataFor returns undefined to leave a card out
+   */
+  askOnEachCard(topic: string, dataFor: (card: string) => Uint8Array | undefined): void {
     void this.ready.then(() => {
-      for (const card of this.cards) this.ask(topic, data, card);
+      for (const card of this.cards) {
+        const data = dataFor(card);
+        if (data) this.ask(topic, data, card);
+      }
     });
   }
 

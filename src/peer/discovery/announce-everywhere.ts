@@ -76,6 +76,14 @@ export class AnnouncingEverywhere implements Announcing {
     else for (const each of this.#allowed) each.changed();
   }
 
+  widened(): void {
+    if (this.#content.isPrivate) return;
+    for (const each of this.#elsewhere) {
+      if (each.widened) each.widened();
+      else each.changed();
+    }
+  }
+
   morePeers(): void {
     for (const each of this.#allowed) each.morePeers();
   }

@@ -1,5 +1,6 @@
 import type { HttpAnnounce, HttpAnnounceReply } from '../../bittorrent/http-tracker-client.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { Audience } from './network/audience.ts';
 import type { TrackerError } from './trackers/tracker-error.ts';
 
 /** A content as announced to trackers. All fields except `infoHash` may change and are read again for each announce. */
@@ -29,6 +30,10 @@ export interface AnnouncedContent {
   readonly sharedAt?: number | undefined;
   /** True if only its own trackers may know of it (BEP 27). */
   readonly isPrivate?: boolean | undefined;
+  /** The networks whose peers, and whose cluster that was found by multicast, may know of it. Default: all. */
+  readonly audience?: Audience | undefined;
+  /** True if these may know only its info-hash. */
+  readonly isUnlisted?: boolean | undefined;
   /** Number of peers wanted per reply. By default, the tracker decides. */
   readonly numWant?: number | undefined;
   progress(): Progress;
@@ -69,12 +74,14 @@ export interface AnnounceEvents {
 }
 
 /**
- * A content that is being announced in one way. Every way of finding peers has these methods; only trackers have the
- * optional ones.
+ * A content that is being announced in one way. Every way of finding peers has the methods that are not
+ * optional.
  */
 export interface Announcing {
   /** Call this if trackers must know of a change immediately, such as a completed download. */
   changed(): void;
+  /** Call this if its `audience` reaches further than before. */
+  widened?(): void;
   /** Asks for more peers as soon as trackers allow it. */
   morePeers(): void;
   /**

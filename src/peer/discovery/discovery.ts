@@ -11,6 +11,7 @@ import type { Meeting } from './machines/meeting.ts';
 import { trackerMeeting } from './machines/tracker-meeting.ts';
 import type { MachineNetwork } from './network/machine-network.ts';
 import { type MdnsBlocked, Network } from './network/network.ts';
+import { PresentNetworks } from './network/present-networks.ts';
 import { PeerInfoRequester } from './peer-info-requester.ts';
 import { TrackerClient } from './trackers/tracker-client.ts';
 
@@ -32,6 +33,7 @@ export interface DiscoveryOptions {
 /** All the ways in which one peer finds contents, peers and machines, on one `Network`. */
 export class Discovery {
   readonly network: Network;
+  readonly networks: PresentNetworks;
   readonly cluster: PeerInfoRequester;
   /** Undefined without local discovery. */
   readonly neighbours: Neighbourhood | undefined;
@@ -52,6 +54,7 @@ export class Discovery {
     const network = new Network({ ...cluster, host, scope, chosenName, machine: options.network, onBlocked: onEvent });
     const prefersNetwork = localDiscovery && !isLoopback(host ?? '');
     this.network = network;
+    this.networks = new PresentNetworks(network.machine, network.settings, network.scope);
     this.trackers = new TrackerClient({ scope: network.scope, machine: network.machine });
     this.neighbours = localDiscovery ? new Neighbourhood({ network, transport, onBlockage: onEvent }) : undefined;
     this.transport = this.neighbours?.transport ?? transport;

@@ -3,6 +3,7 @@ import { type ContentQuery, MAX_CONTENT_NAME_BYTES } from '../../bittorrent/cont
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { shortened } from '../../bittorrent/repaired-paths.ts';
 import { Alarms } from '../../runtime/alarms.ts';
+import { codeOf } from '../../runtime/coded-error.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { clusterMayTellOf } from '../base/named-by-strangers.ts';
 import {
@@ -16,7 +17,7 @@ import {
 import { type AnnounceRound, Announcer } from './announcer.ts';
 import type { ContentsPage, ContentsQuery, InstanceFinder, ListedContent } from './cluster/cluster-api.ts';
 import { IDENTITY_TIMEOUT_MS } from './cluster/cluster-identity.ts';
-import { ClusterLink, type LinkEvent } from './cluster/cluster-link.ts';
+import { ClusterLink, type LinkEvent, type Swarm } from './cluster/cluster-link.ts';
 import type { ClusterLookup } from './cluster/cluster-sockets.ts';
 import { type ObservedSwarm, type WatchedContent, watchSwarms } from './cluster/swarm-watch.ts';
 import { ContentReport } from './content-report.ts';
@@ -97,6 +98,11 @@ export class PeerInfoRequester {
    */
   open(): Promise<void> {
     return this.#link.open();
+  }
+
+  /** True if the user has named its instances. Such a cluster may know all contents, in every network. */
+  get isNamed(): boolean {
+    return this.#link.isNamed;
   }
 
   /** The instance that answered last; undefined during the search for one. */
@@ -185,14 +191,14 @@ export class PeerInfoRequester {
       events,
       stopped: () => this.#announced.delete(watched),
     });
-    const watched = { infoHash: content.infoHash, announcer };
+    const watched = { content, announcer };
     this.#announced.add(watched);
     return announcer;
   }
 
   /** Returns how many peers a swarm has, without joining it. @throws {TrackerError} NO_ANSWER, REFUSED, STOPPED */
-  async count(infoHash: Uint8Array, signal: AbortSignal): Promise<{ readonly leechers: number } | undefined> {
-    return (await this.#link.scrape([infoHash], signal))[0];
+  async count(swarm: Swarm, signal: AbortSignal): Promise<{ readonly leechers: number } | undefined> {
+    return (await this.#link.scrape([swarm], signal))[0];
   }
 
   /**
@@ -217,7 +223,8 @@ export class PeerInfoRequester {
   async countAll(infoHashes: readonly Uint8Array[], signal: AbortSignal): Promise<ScrapeEntry[]> {
     const counts: ScrapeEntry[] = [];
     for (let at = 0; at < infoHashes.length; at += MAX_SCRAPE_HASHES) {
-      counts.push(...(await this.#link.scrape(infoHashes.slice(at, at + MAX_SCRAPE_HASHES), signal)));
+      const swarms = infoHashes.slice(at, at + MAX_SCRAPE_HASHES).map((infoHash) => ({ infoHash }));
+      counts.push(...(await this.#link.scrape(swarms, signal)));
     }
     return counts;
   }
@@ -249,11 +256,12 @@ export class PeerInfoRequester {
     let result: AnnounceResult | undefined;
     const report = new ContentReport(content, this.#scope.random);
     const account = new TrackerAccount(report, async (fields, _patience, signal) => {
-      const { answer, from } = await this.#link.announce({ ...fields, content: description(content) }, signal);
+      const described = content.isUnlisted && !this.isNamed ? { warnings: true } : description(content);
+      const { answer, from } = await this.#link.announce({ ...fields, content: described }, signal, content);
       const publication = fields.event === 'started' && content.fallbackPublication;
       if (publication) {
         const { event: _, ...again } = fields;
-        await this.#link.announce({ ...again, numWant: 0, content: { ...description(content), publication } }, signal);
+        await this.#link.announce({ ...again, numWant: 0, content: { ...described, publication } }, signal, content);
       }
       tracker = from;
       this.#learnInstances();
@@ -264,8 +272,10 @@ export class PeerInfoRequester {
         const { clock } = this.#scope;
         const answer = await account.announce(UNLIMITED, signal).catch((error: Error) => {
           result = { unixMs: clock.unixMs(), failure: error.message };
-          throw error;
+          // That is no problem of the tracker, and the content announces again when its audience changes.
+          if (codeOf(error) !== 'OTHER_NETWORK') throw error;
         });
+        if (!answer) return NOT_ASKED;
         result = resultOf(answer, clock.unixMs());
         if (tracker) {
           const { host } = tracker;
@@ -303,6 +313,16 @@ export class PeerInfoRequester {
 
 /** Loaded on first use, because it takes a while and announces do not need it. */
 const clusterApi = () => import('./cluster/cluster-api.ts');
+
+const NOT_ASKED: AnnounceAnswer = {
+  intervalSeconds: 0,
+  minIntervalSeconds: undefined,
+  peers: [],
+  seeders: undefined,
+  leechers: undefined,
+  warning: undefined,
+  externalHost: undefined,
+};
 
 /** Repeat requests until the cluster replies. */
 const UNLIMITED = { waitMs: Number.POSITIVE_INFINITY, copies: Number.POSITIVE_INFINITY };

@@ -11,7 +11,7 @@ import { isLoopback } from '../../../net/address.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { ConcurrencyLimit } from '../../../runtime/concurrency-limit.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
+import type { AnnounceAnswer, AnnouncedContent, AnnounceFields } from '../announcement.ts';
 import type { Network } from '../network/network.ts';
 import { stopped, TrackerError } from '../trackers/tracker-error.ts';
 import { udpAnswer, udpFields } from '../trackers/udp-fields.ts';
@@ -48,8 +48,16 @@ export type LinkEvent = OutageEvent | ClusterEvent;
 type Action = 'announce' | 'scrape';
 type ReplyTo<A extends Action> = Extract<TrackerReply, { readonly action: A }>;
 /** Encodes a request. */
-type Write = (ids: { readonly connectionId: bigint; readonly transactionId: number }) => Uint8Array;
+type Write = (
+  ids: { readonly connectionId: bigint; readonly transactionId: number },
+  master: PeerEndpoint,
+) => Uint8Array;
 
+/** A swarm whose info-hash not every cluster may learn. */
+export type Swarm = Pick<AnnouncedContent, 'infoHash' | 'audience'>;
+
+/** Is counted in place of a swarm that the cluster must not learn of. */
+const NO_SWARM = new Uint8Array(20);
 const REPEATS = { waitMs: REPEAT_MS, copies: SILENCE_MS / REPEAT_MS };
 
 /**
@@ -58,6 +66,8 @@ const REPEATS = { waitMs: REPEAT_MS, copies: SILENCE_MS / REPEAT_MS };
  * to the group.
  */
 export class ClusterLink {
+  /** True if the user has named the instances. */
+  readonly isNamed: boolean;
   readonly #sockets: ClusterSockets;
   readonly #own: OwnCluster;
   readonly #finder: ClusterSearch;
@@ -84,6 +94,7 @@ export class ClusterLink {
 
   constructor(network: Network, lookup: ClusterLookup, onEvent: (event: LinkEvent) => void = () => {}) {
     this.#network = network;
+    this.isNamed = lookup.instances !== undefined;
     this.#scope = network.scope.child();
     this.#silentSinceMs = this.#scope.clock.now();
     this.#transactions = new UdpTransactions(this.#scope);
@@ -164,26 +175,33 @@ export class ClusterLink {
 
   /**
    * Repeats an announce until the cluster acknowledges it, however long that takes.
-   * @throws {TrackerError} REFUSED, STOPPED
+   * @throws {TrackerError} REFUSED, STOPPED; OTHER_NETWORK if the cluster is not among the audience
    */
   async announce(
     fields: AnnounceFields,
     signal: AbortSignal,
+    swarm: Swarm = fields,
   ): Promise<{ readonly answer: AnnounceAnswer; readonly from: PeerEndpoint }> {
     const request = udpFields(fields, formatContentQuery(fields.content ?? {}));
-    const write: Write = (ids) => encodeAnnounceRequest({ ...request, ...ids });
+    const write: Write = (ids, master) => {
+      if (this.#mayKnow(master, swarm)) return encodeAnnounceRequest({ ...request, ...ids });
+      throw new TrackerError('OTHER_NETWORK', 'the cluster is in a network where the content is not offered');
+    };
     const { reply, from } = await this.#request('announce', write, Number.POSITIVE_INFINITY, signal);
     return { answer: udpAnswer(reply as ReplyTo<'announce'>), from };
   }
 
   /**
    * Asks how many peers the contents have. Waits while no tracker answers.
-   * @param infoHashes at most MAX_SCRAPE_HASHES
+   * @param swarms at most MAX_SCRAPE_HASHES
    * @returns an entry for each, in the same order
    * @throws {TrackerError} REFUSED, STOPPED; NO_ANSWER if the tracker ignores such requests
    */
-  async scrape(infoHashes: readonly Uint8Array[], signal: AbortSignal): Promise<readonly ScrapeEntry[]> {
-    const write: Write = (ids) => encodeScrapeRequest({ infoHashes, ...ids });
+  async scrape(swarms: readonly Swarm[], signal: AbortSignal): Promise<readonly ScrapeEntry[]> {
+    const write: Write = (ids, master) => {
+      const infoHashes = swarms.map((swarm) => (this.#mayKnow(master, swarm) ? swarm.infoHash : NO_SWARM));
+      return encodeScrapeRequest({ infoHashes, ...ids });
+    };
     const { reply } = await this.#request('scrape', write, SCRAPE_TRIES, signal);
     return (reply as ReplyTo<'scrape'>).entries;
   }
@@ -192,6 +210,11 @@ export class ClusterLink {
   close(): void {
     void this.#scope.close(new TrackerError('STOPPED', 'the connection to the cluster was closed'));
     this.#sockets.close();
+  }
+
+  /** The master is known only when a request leaves, which may be in another network than it was made in. */
+  #mayKnow({ host }: PeerEndpoint, { audience }: Swarm): boolean {
+    return this.isNamed || (audience?.includes(host) ?? true);
   }
 
   /** @param tries masters that may ignore the request before it fails */
@@ -219,7 +242,7 @@ export class ClusterLink {
       } else {
         const { socket, endpoint, connectionId } = master;
         const asking = { socket, endpoint, signal, ...REPEATS };
-        const found = await transaction.ask(write({ connectionId, transactionId }), asking);
+        const found = await transaction.ask(write({ connectionId, transactionId }, endpoint), asking);
         if (found) return found;
         this.#lost(master, 'it does not answer');
         silent++;

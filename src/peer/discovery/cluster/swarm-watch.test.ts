@@ -10,7 +10,7 @@ test('a round asks for a bounded number of contents, and each gets its turn', as
   const { scope, clock } = testScope(t);
   const counted: number[] = [];
   const contents = Array.from({ length: 2.5 * MAX_WATCHED }, (_, i) => ({
-    infoHash: new Uint8Array(20),
+    content: { infoHash: new Uint8Array(20) },
     announcer: { counted: () => counted.push(i) } as unknown as Announcer,
   }));
   const link = { outages: 0, scrape: async (asked: Uint8Array[]) => asked.map(() => ({ seeders: 1, leechers: 0 })) };
@@ -27,7 +27,7 @@ test('a round asks for a bounded number of contents, and each gets its turn', as
 test('contents that come and go while no tracker answers are not kept in memory', async (t) => {
   const { scope, clock } = testScope(t);
   class TestAnnouncer {}
-  const newContent = () => ({ infoHash: new Uint8Array(20), announcer: new TestAnnouncer() as Announcer });
+  const newContent = () => ({ content: { infoHash: new Uint8Array(20) }, announcer: new TestAnnouncer() as Announcer });
   const contents = new Set([newContent(), newContent()]);
   const answer = Promise.withResolvers<[]>();
   const link = { outages: 0, scrape: () => answer.promise };

@@ -2,7 +2,7 @@ import { MAX_SCRAPE_HASHES, type ScrapeEntry } from '../../../bittorrent/bep15.t
 import type { Scope } from '../../../runtime/scope.ts';
 import type { Announcer } from '../announcer.ts';
 import type { TrackerError } from '../trackers/tracker-error.ts';
-import type { ClusterLink } from './cluster-link.ts';
+import type { ClusterLink, Swarm } from './cluster-link.ts';
 
 /** A seeder learns of new leechers after this time. One small datagram asks for 74 contents. */
 export const WATCH_MS = 3_000;
@@ -14,15 +14,12 @@ export const MAX_WATCHED = 8 * MAX_SCRAPE_HASHES;
 const UNSUPPORTED_MS = 5 * 60_000;
 
 export interface WatchedContent {
-  /** 20 bytes. */
-  readonly infoHash: Uint8Array;
+  readonly content: Swarm;
   readonly announcer: Announcer;
 }
 
 /** A swarm that this peer has not joined. */
-export interface ObservedSwarm {
-  /** 20 bytes. */
-  readonly infoHash: Uint8Array;
+export interface ObservedSwarm extends Swarm {
   counted(counts: ScrapeEntry): void;
 }
 
@@ -50,10 +47,7 @@ export async function watchSwarms(
     try {
       for (let at = 0; at < watched.length; at += MAX_SCRAPE_HASHES) {
         const some = watched.slice(at, at + MAX_SCRAPE_HASHES);
-        const counts = await link.scrape(
-          some.map(({ infoHash }) => infoHash),
-          signal,
-        );
+        const counts = await link.scrape(some, signal);
         for (const [i, { counted }] of some.entries()) if (counts[i]) counted(counts[i]);
       }
     } catch (error) {
@@ -78,7 +72,7 @@ function inTurn(contents: ReadonlySet<WatchedContent>, first: number): ObservedS
   return [...all.slice(first, first + MAX_WATCHED), ...all.slice(0, first)].slice(0, MAX_WATCHED).map(observeWeakly);
 }
 
-function observeWeakly({ infoHash, announcer }: WatchedContent): ObservedSwarm {
+function observeWeakly({ content: { infoHash, audience }, announcer }: WatchedContent): ObservedSwarm {
   const reference = new WeakRef(announcer);
-  return { infoHash, counted: (counts) => reference.deref()?.counted(counts) };
+  return { infoHash, audience, counted: (counts) => reference.deref()?.counted(counts) };
 }

@@ -10,7 +10,7 @@ import type { ConnectOptions, PeerLink, PeerListener, PeerTransport } from '../.
 import { Allowance } from './allowance.ts';
 import { type Blockage, blockageOf, type CheckedEnd } from './blockage.ts';
 import { encodeNeighbourMessage, type NeighbourMessage, parseNeighbourMessage } from './neighbour-messages.ts';
-import type { OwnContent, OwnContents } from './own-contents.ts';
+import { mayTell, type OwnContent, type OwnContents } from './own-contents.ts';
 
 const TOPIC = 'check';
 /** A check begins this long after an attempt to connect that has not succeeded. */
@@ -109,7 +109,8 @@ export class FirewallCheck implements PeerTransport {
     const { downloaded } = own.content.progress();
     const round = (count: number) => {
       const now = own.content.progress();
-      const isStuck = this.#options.own.get(own.sha1) === own && now.downloaded === downloaded && now.left !== 0;
+      const isWanted = this.#options.own.get(own.sha1) === own && mayTell(own, endpoint);
+      const isStuck = isWanted && now.downloaded === downloaded && now.left !== 0;
       if (!isStuck || count === ROUNDS || !this.#messages.take()) {
         this.#unwatch(key);
         if (isStuck && count === ROUNDS && (watch.answer || !watch.isRefused))
@@ -117,7 +118,9 @@ export class FirewallCheck implements PeerTransport {
         return;
       }
       this.#options.transport.admit?.(endpoint);
-      this.#options.mdns.ask(TOPIC, this.#message(endpoint, own, count === ROUNDS - 1));
+      const { mdns } = this.#options;
+      const message = this.#message(endpoint, own, count === ROUNDS - 1);
+      for (const card of mdns.cards) if (mayTell(own, { host, card })) mdns.ask(TOPIC, message, card);
       watch.timer = this.#scope.after(ROUND_MS, () => round(count + 1)).unref();
     };
     const watch: Watch = { host, timer: this.#scope.after(CHECK_AFTER_MS, () => round(0)).unref() };
@@ -129,10 +132,11 @@ export class FirewallCheck implements PeerTransport {
     this.#watched.delete(key);
   }
 
-  #hear({ kind, data, host, answer }: Heard): void {
+  #hear({ kind, data, host, card, answer }: Heard): void {
     const message = parseNeighbourMessage(data);
     const own = this.#options.own.get(message?.wants?.[0] ?? '');
     if (message?.port === undefined || !own || message.to !== own.content.port) return;
+    if (!mayTell(own, { host, card })) return;
     // Many machines may use the same port.
     if (message.at === undefined || !this.#options.isOwnAddress(message.at)) return;
     const endpoint = { host, port: message.port };

@@ -54,11 +54,11 @@ export function serveList(network: Network, own: OwnContents, roster: Roster): v
   const sockets = network.unicast((socket, datagram, from) => {
     const { token: given, after } = parseNeighbourMessage(datagram) ?? {};
     if (given !== token || after === undefined || !mdns.reaches(from.host) || !pages.take()) return;
-    socket.send(encodeNeighbourMessage({ token, after, ...firstThatFit(own.after(after)) }), from);
+    socket.send(encodeNeighbourMessage({ token, after, ...firstThatFit(own.after(after, from)) }), from);
   });
-  const answerFirstPage = async ({ data, host, answer }: Heard) => {
+  const answerFirstPage = async ({ data, host, card, answer }: Heard) => {
     const { port, port6, known = [], called = [] } = parseNeighbourMessage(data) ?? {};
-    const page = firstThatFit(own.after(''));
+    const page = firstThatFit(own.after('', { host, card }));
     const isAsked = page.contents.length > 0 ? !known.includes(mdns.sender) : called.includes(mdns.sender);
     const allowance = page.contents.length === 0 && roster.isCrowd ? emptyAnswers : answers;
     if (!isAsked || !allowance.take()) return;

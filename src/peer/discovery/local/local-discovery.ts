@@ -14,7 +14,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import type { AnnouncedContent, AnnounceEvents } from '../announcement.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { Allowance } from './allowance.ts';
-import { isComplete, isPublished } from './own-contents.ts';
+import { isComplete, isPublished, mayTell } from './own-contents.ts';
 import type { Roster } from './roster.ts';
 
 /** The groups of BEP 14. */
@@ -118,6 +118,12 @@ export class LocalDiscovery {
     void this.#opened.then(() => this.#send());
   }
 
+  /** Announces a content again soon. */
+  renew(sha1: string): void {
+    const local = this.#contents.get(sha1);
+    if (local) local.dueAtMs = 0;
+  }
+
   remove(sha1: string): void {
     this.#contents.delete(sha1);
   }
@@ -145,6 +151,7 @@ export class LocalDiscovery {
     }
     const due = [...this.#contents.values()]
       .filter(({ content, dueAtMs }) => dueAtMs <= now && !content.isPrivate && content.port !== 0)
+      .filter(({ content }) => !content.audience?.isAway)
       .sort((a, b) => a.dueAtMs - b.dueAtMs);
     // Some clients read only the first info-hash, so put several into one datagram only if there are too many.
     const perDatagram = due.length <= this.#allowance.left ? 1 : MAX_ANNOUNCED_HASHES;
@@ -163,12 +170,16 @@ export class LocalDiscovery {
   }
 
   #announce(some: readonly Local[]): void {
-    const infoHashes = some.map(({ content }) => formatInfoHash(content.infoHash));
     const leecherMark = this.#roster?.isCrowd ? CROWD_MARK : '';
     const cookie = (some.every(isComplete) ? SEEDER_MARK : leecherMark) + this.#cookie;
-    const announce: LocalAnnounce = { port: some[0].content.port, infoHashes, cookie };
-    for (const { group, sockets } of this.#groups) {
-      for (const socket of sockets.values()) socket.send(encodeLocalAnnounce(announce, group));
+    const { port } = some[0].content;
+    for (const { card, address } of this.#network.interfaces.listening) {
+      const allowed = some.filter(({ content }) => content.audience?.includesCard(card) ?? true);
+      const infoHashes = allowed.map(({ content }) => formatInfoHash(content.infoHash));
+      if (infoHashes.length === 0) continue;
+      for (const { group, sockets } of this.#groups) {
+        sockets.get(address)?.send(encodeLocalAnnounce({ port, infoHashes, cookie }, group));
+      }
     }
     for (const local of some) {
       this.#postpone(local, local.sent++ === 0 ? SECOND_MS : EVERY_MS);
@@ -190,7 +201,7 @@ export class LocalDiscovery {
     if (cookie?.startsWith(CROWD_MARK) && this.#roster?.isCrowd) return;
     for (const infoHash of infoHashes) {
       const local = this.#contents.get(infoHash);
-      if (!local || local.content.isPrivate) continue;
+      if (!local || local.content.isPrivate || !mayTell(local, { host, card: link.card })) continue;
       if (cookie?.startsWith(SEEDER_MARK) && isComplete(local)) {
         // One seeder's announce stands for those of all copies.
         if (!isPublished(local)) this.#postpone(local, EVERY_MS + SECOND_MS);

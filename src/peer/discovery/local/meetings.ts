@@ -11,7 +11,7 @@ import {
   type NeighbourMessage,
   parseNeighbourMessage,
 } from './neighbour-messages.ts';
-import { isComplete, isPublished, type OwnContent, type OwnContents } from './own-contents.ts';
+import { isComplete, isPublished, mayTell, type OwnContent, type OwnContents } from './own-contents.ts';
 import type { Roster } from './roster.ts';
 
 const TOPIC = 'sha1';
@@ -106,7 +106,10 @@ export class Meetings {
 
   #ask(some: readonly OwnContent[], isRepeat: boolean): void {
     const current = some.filter((own) => this.#isCurrent(own));
-    if (current.length > 0) this.#options.mdns.askOnEachCard(TOPIC, messageOf(current, { isRepeat }));
+    this.#options.mdns.askOnEachCard(TOPIC, (card) => {
+      const allowed = current.filter(({ content }) => content.audience?.includesCard(card) ?? true);
+      return allowed.length > 0 ? messageOf(allowed, { isRepeat }) : undefined;
+    });
   }
 
   #hear(heard: Heard): void {
@@ -116,7 +119,8 @@ export class Meetings {
     this.#met.forgetOld();
     for (const sha1 of wants) if (!contents.get(sha1)) this.onUnknown?.(sha1);
     const endpoint = { host: heard.host, port };
-    const mine = (sha1s: readonly string[]) => sha1s.flatMap((sha1) => contents.get(sha1) ?? []);
+    const mine = (sha1s: readonly string[]) =>
+      sha1s.flatMap((sha1) => contents.get(sha1) ?? []).filter((own) => mayTell(own, heard));
     const offered = mine(has).filter((own) => !isComplete(own) && !own.events.isServed?.());
     const common = [...new Set([...mine(wants), ...offered])].slice(0, MAX_HASHES);
     const unmet = common.filter((own) => !this.#met.get(own, endpoint));
@@ -149,7 +153,7 @@ export class Meetings {
   }
 
   #answer(inquiries: readonly Inquiry[]): boolean {
-    const current = inquiries.filter(({ own }) => this.#isCurrent(own));
+    const current = inquiries.filter(({ own, heard }) => this.#isCurrent(own) && mayTell(own, heard));
     // Before the answer, so that the askers find the way open.
     this.#meetAskers(current.filter(({ isOptional }) => isOptional));
     const contents = new Set<OwnContent>();

@@ -63,7 +63,7 @@ export class NameAnswers {
     const { name, known = [], called = [] } = parseNeighbourMessage(question.data) ?? {};
     if (name === undefined || known.includes(this.#mdns.sender) || this.#allowance.waitMs > 0) return;
     const key = keyOf(question, name);
-    const { contents } = this.#pageOf(name);
+    const { contents } = this.#pageOf(name, question);
     const isCalled = called.includes(this.#mdns.sender);
     if (contents.length === 0) {
       if (isCalled && this.#takeDenial(key)) question.answer(encodeNeighbourMessage({ name }));
@@ -83,7 +83,7 @@ export class NameAnswers {
     if (this.#waiting.size === 0) return;
     const { name = '', contents = [] } = parseNeighbourMessage(heard.data) ?? {};
     const key = keyOf(heard, name);
-    if (!this.#waiting.has(key) || !covers(contents, this.#pageOf(name).contents)) return;
+    if (!this.#waiting.has(key) || !covers(contents, this.#pageOf(name, heard).contents)) return;
     this.#standIns.set(key, { sender: heard.sender, contents });
     this.#stopWaiting(key);
   }
@@ -97,10 +97,10 @@ export class NameAnswers {
     waiting.after(waitMs, () => waiting.soon(() => this.#answer(question, name, key))).unref();
   }
 
-  #answer({ answer }: Heard, name: string, key: string): void {
+  #answer(question: Heard, name: string, key: string): void {
     this.#stopWaiting(key);
     if (this.#allowance.take())
-      answer(encodeNeighbourMessage({ machine: this.#machine(), name, ...this.#pageOf(name) }));
+      question.answer(encodeNeighbourMessage({ machine: this.#machine(), name, ...this.#pageOf(name, question) }));
   }
 
   #stopWaiting(key: string): void {
@@ -108,8 +108,8 @@ export class NameAnswers {
     this.#waiting.delete(key);
   }
 
-  #pageOf(name: string) {
-    return firstThatFit(this.#own.named(name), Buffer.byteLength(name));
+  #pageOf(name: string, asker: Heard) {
+    return firstThatFit(this.#own.named(name, asker), Buffer.byteLength(name));
   }
 
   #takeDenial(key: string): boolean {

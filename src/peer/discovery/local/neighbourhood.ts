@@ -125,6 +125,11 @@ class NearbyAnnouncing implements Announcing {
     this.#meetings.changed(this.#own);
   }
 
+  widened(): void {
+    this.#meetings.begin(this.#own);
+    this.#otherClients.renew(this.#own.sha1);
+  }
+
   morePeers(): void {
     if (this.#meetings.isUnderWay(this.#own)) return;
     this.#meetings.repeat(this.#own);

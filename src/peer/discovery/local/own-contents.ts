@@ -14,6 +14,13 @@ export interface OwnContent {
   name: string | undefined;
 }
 
+/** Who would hear of a content. */
+export interface Listener {
+  readonly host: string;
+  /** The interface of a multicast, which everybody on that link hears. */
+  readonly card?: string;
+}
+
 /** The contents that a peer answers for. Private ones never enter. */
 export class OwnContents {
   readonly #bySha1 = new Map<string, OwnContent>();
@@ -43,18 +50,18 @@ export class OwnContents {
     return this.#bySha1.get(own.sha1) === own && this.#bySha1.delete(own.sha1);
   }
 
-  /** Returns the contents of this name, with their versions. */
-  named(typed: string): Iterable<NamedContent> {
+  /** Returns the contents of this name, with their versions. @param listener undefined for this peer itself */
+  named(typed: string, listener?: Listener): Iterable<NamedContent> {
     const wanted = comparable(typed);
-    const found = this.#bySha1.values().filter(({ name }) => wanted !== '' && name === wanted);
+    const found = this.#bySha1.values().filter((own) => own.name === wanted && isListedTo(own, listener));
     return found.map((own) => {
       const version = own.content.encodedVersion;
       return { ...described(own), ...(version && { version }) };
     });
   }
 
-  /** Yields the contents whose sha1 comes after this one, in that order. */
-  *after(sha1: string): Generator<NamedContent> {
+  /** Yields the contents whose sha1 comes after this one, in that order. @param listener as for `named` */
+  *after(sha1: string, listener?: Listener): Generator<NamedContent> {
     this.#sorted ??= [...this.#bySha1.values()].sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
     const sorted = this.#sorted;
     let low = 0;
@@ -64,8 +71,17 @@ export class OwnContents {
       if (sorted[middle].sha1 <= sha1) low = middle + 1;
       else high = middle;
     }
-    for (; low < sorted.length; low++) if (sorted[low].name) yield described(sorted[low]);
+    for (; low < sorted.length; low++) if (isListedTo(sorted[low], listener)) yield described(sorted[low]);
   }
+}
+
+/** Returns whether a neighbour may learn that this peer has or wants the content. */
+export function mayTell({ content: { audience } }: Pick<OwnContent, 'content'>, { host, card }: Listener): boolean {
+  return !audience || ((card === undefined || audience.includesCard(card)) && audience.includes(host));
+}
+
+function isListedTo(own: OwnContent, listener: Listener | undefined): boolean {
+  return Boolean(own.name) && (!listener || (!own.content.isUnlisted && mayTell(own, listener)));
 }
 
 export function isComplete({ content }: Pick<OwnContent, 'content'>): boolean {

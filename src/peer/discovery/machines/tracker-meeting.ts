@@ -89,7 +89,7 @@ export function trackerMeeting(requester: Requester, { scope, settings }: Networ
         for (;;) {
           await waiting.sleep(LOOK_MS);
           if (!isUseful()) continue;
-          const counts = await requester.count(infoHash, signal).catch(ignoreTrackerError);
+          const counts = await requester.count({ infoHash }, signal).catch(ignoreTrackerError);
           signal.throwIfAborted();
           if (counts?.leechers) ask();
           else leave();

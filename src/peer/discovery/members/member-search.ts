@@ -6,7 +6,7 @@ import { type Members, type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
 
 /** Where members find each other. Any may be missing. */
 export interface MemberSources {
-  readonly cluster?: Pick<PeerInfoRequester, 'announce' | 'count' | 'observed' | 'isPromising'> | undefined;
+  readonly cluster?: Pick<PeerInfoRequester, 'announce' | 'count' | 'observed' | 'isPromising' | 'isNamed'> | undefined;
   readonly neighbours?: Pick<Neighbourhood, 'meet' | 'onUnknown' | 'admit'> | undefined;
 }
 
@@ -29,7 +29,7 @@ export class MemberSearch {
   #isLeecher: boolean;
 
   /** Begins with the local network. */
-  constructor(swarm: Searcher, { peerId, port }: SwarmHost, sources: MemberSources, isLeecher: boolean) {
+  constructor(swarm: Searcher, { peerId, port, audience }: SwarmHost, sources: MemberSources, isLeecher: boolean) {
     const { members } = swarm;
     this.#isLeecher = isLeecher;
     this.#cluster = sources.cluster;
@@ -39,6 +39,9 @@ export class MemberSearch {
       peerId,
       port,
       progress,
+      get audience() {
+        return audience?.();
+      },
       get sharedAt() {
         return swarm.isPublisher ? 0 : undefined;
       },
@@ -75,6 +78,12 @@ export class MemberSearch {
   /** Tells everybody again where this member is. */
   changed(): void {
     for (const each of [this.#nearby, this.#inCluster]) each?.changed();
+  }
+
+  /** See `Announcing.widened`. */
+  widened(): void {
+    this.#nearby?.widened?.();
+    this.#inCluster?.changed();
   }
 
   close(): void {

@@ -5,6 +5,7 @@ import type { Clock } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { PeerLink, PeerLinkEvents, PeerTransport } from '../../base/transport/peer-transport.ts';
 import { Candidates, type KnownPeer } from '../../swarm/connecting/candidates.ts';
+import type { Audience } from '../network/audience.ts';
 import { MemberIntroductions } from './member-introductions.ts';
 import { MemberLink, type MemberLinkOwner } from './member-link.ts';
 import type { MemberMessage, SwarmFormat } from './member-messages.ts';
@@ -31,6 +32,10 @@ export interface SwarmHost {
   readonly transport: Pick<PeerTransport, 'connect'>;
   /** Opens the firewall of this machine. */
   readonly admit?: (endpoint: PeerEndpoint) => void;
+  /** Returns the networks in which a swarm may be met. Default: all. */
+  readonly audience?: () => Audience | undefined;
+  /** Returns false for an address that it must not connect to. */
+  readonly mayDial?: (host: string) => boolean;
   /** Limits the connections that others have opened. */
   readonly incoming: SilentConnections<Closable>;
 }
@@ -126,7 +131,7 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
   /** Connects to at most this many more candidates, the untried ones first. */
   connect(count: number): void {
     const nowMs = this.clock.now();
-    const isFree = (each: PeerEndpoint) => !this.#isConnectedTo(each);
+    const isFree = (each: PeerEndpoint) => !this.#isConnectedTo(each) && (this.#host.mayDial?.(each.host) ?? true);
     const isUntried = (each: PeerEndpoint) => this.#untried.has(formatEndpoint(each)) && isFree(each);
     for (let left = count; left > 0 && this.#connecting < MAX_CONNECTING && !this.#scope.isClosed; left--) {
       const untried = this.#candidates.next(nowMs, isUntried);

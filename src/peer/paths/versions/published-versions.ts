@@ -2,12 +2,13 @@ import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts'
 import { versionSwarmOf } from '../../../bittorrent/version-swarm.ts';
 import { hiddenInfoHash } from '../../base/encryption/mse-keys.ts';
 import type { Version } from '../../base/versions/version.ts';
+import type { Audience } from '../../discovery/network/audience.ts';
 
 /** The version that this peer shares at one of its paths. */
 export interface Published {
   readonly version: Version;
-  /** Nobody hears of the version while this is paused. */
-  readonly content: { readonly state: string };
+  /** Nobody hears of the version while this is paused, nor outside its audience. */
+  readonly content: { readonly state: string; readonly audience?: Audience | undefined };
   /** Returns a later version that another process of the user has published at the same path. Never rejects. */
   readonly later?: ((version: Version) => Promise<Version | undefined>) | undefined;
   /**

@@ -15,6 +15,7 @@ import type { Directory } from '../../discovery/directory.ts';
 import { ID_BYTES } from '../../discovery/members/member-messages.ts';
 import { MemberSearch, type MemberSources } from '../../discovery/members/member-search.ts';
 import { type SwarmHost, swarmHost } from '../../discovery/members/members.ts';
+import type { Audience } from '../../discovery/network/audience.ts';
 import type { KnownPeer } from '../../swarm/connecting/candidates.ts';
 import type { ForeignMember } from './foreign-members.ts';
 import { KeySwarm, type KeySwarmEvents } from './key-swarm.ts';
@@ -46,7 +47,9 @@ const MAX_JOINED_FOR_OTHERS = 200;
 /** Paths for which the cluster is asked each time whether anybody follows them. They fit into one datagram. */
 const OBSERVED_AT_ONCE = 64;
 
-export interface VersionNetworkOptions extends Omit<SwarmHost, 'incoming' | 'admit'>, MemberSources {
+export interface VersionNetworkOptions
+  extends Omit<SwarmHost, 'incoming' | 'admit' | 'audience' | 'mayDial'>,
+    MemberSources {
   readonly scope: Scope;
   /** Tells this peer from others on the same machine, and is the same in its next run. */
   readonly identity: string;
@@ -58,6 +61,8 @@ export interface VersionNetworkOptions extends Omit<SwarmHost, 'incoming' | 'adm
   readonly directory?: Pick<Directory, 'seeded'> | undefined;
 }
 
+type AudienceOf = () => Audience | undefined;
+
 export interface VersionNews {
   readonly version: Version;
   /** Neighbours that know it, and have it or soon will. */
@@ -65,6 +70,8 @@ export interface VersionNews {
 }
 
 export interface KeyFollowOptions {
+  /** Returns the networks in which the follower may meet others. Default: all. */
+  readonly audience?: AudienceOf | undefined;
   /** Addresses to try besides those that are found. */
   readonly peers?: readonly KnownPeer[] | undefined;
   /**
@@ -104,6 +111,10 @@ interface Joined {
   readonly followers: Emitter;
   /** When it was last known to be of use. */
   usedMs: number;
+  /** That of its last publisher or follower here, which still counts while the swarm lingers. */
+  audience: AudienceOf | undefined;
+  /** `Audience.reach` when the swarm last looked for members. */
+  reach: string | undefined;
 }
 
 /**
@@ -138,7 +149,7 @@ export class VersionNetwork {
    */
   follow(
     have: Version,
-    { peers = [], onVersion, onPublisher, onForeignPublisher, onProblem }: KeyFollowOptions,
+    { audience, peers = [], onVersion, onPublisher, onForeignPublisher, onProblem }: KeyFollowOptions,
   ): Following {
     let told = have;
     let toldRival = 0;
@@ -146,7 +157,7 @@ export class VersionNetwork {
     let hadForeign = false;
     const { swarm, leave } = this.#subscribe(
       have,
-      peers,
+      { peers, audience },
       ({ newest, rival, informed, hasPublisher, foreignPublisher }) => {
         const hasForeign = foreignPublisher !== undefined;
         if (hasForeign !== hadForeign) onForeignPublisher?.();
@@ -198,7 +209,7 @@ export class VersionNetwork {
     signal.throwIfAborted();
     const { promise, resolve } = Promise.withResolvers<void>();
     let settling: Timer | undefined;
-    const { swarm, leave } = this.#subscribe(have, options.peers ?? [], ({ hasPublisher }) => {
+    const { swarm, leave } = this.#subscribe(have, options, ({ hasPublisher }) => {
       if (hasPublisher) settling ??= this.#scope.after(SETTLE_MS, resolve);
     });
     const timer = this.#scope.after(NEWEST_WITHIN_MS, resolve);
@@ -230,12 +241,13 @@ export class VersionNetwork {
     const isAwaited = outdone !== undefined && version.number > 1;
     const joined = this.#joined.get(id) ?? (isAwaited || this.#kept.has(id) ? this.#joinAsPublisher(id) : undefined);
     if (!joined) return;
+    joined.audience = () => published.content.audience;
     joined.swarm.learn(version);
     this.#changed(id, joined);
     if (this.#kept.has(id)) joined.search.joinCluster();
     if (joined.search.isInCluster) return;
     // Without an answer, the next call of `#observed` asks again.
-    const counted = this.#options.cluster?.count(parseInfoHash(id), this.#scope.signal);
+    const counted = this.#options.cluster?.count(this.#swarmOf(id), this.#scope.signal);
     counted?.then((counts) => this.#counted(id, counts)).catch(() => {});
   }
 
@@ -287,7 +299,9 @@ export class VersionNetwork {
 
   /** Returns what takes over an incoming link; undefined if this peer has nothing to do with that swarm. */
   accept(infoHash: Uint8Array, link: PeerLink): PeerLinkEvents | undefined {
-    return this.#joinAsPublisher(formatInfoHash(infoHash))?.swarm.members.accept(link);
+    const joined = this.#joinAsPublisher(formatInfoHash(infoHash));
+    const isAllowed = joined && this.#allowsLink(joined, link.remote.host, true);
+    return isAllowed ? joined.swarm.members.accept(link) : undefined;
   }
 
   /** Returns the info-hash of a swarm of this peer, given its `hiddenInfoHash`. */
@@ -305,6 +319,17 @@ export class VersionNetwork {
     }
   }
 
+  /** Call this when the networks of the machine or of an item have changed. */
+  audiencesChanged(): void {
+    for (const joined of this.#joined.values()) {
+      const reach = joined.audience?.()?.reach;
+      if (reach === joined.reach) continue;
+      joined.reach = reach;
+      joined.search.widened();
+      joined.swarm.members.moved();
+    }
+  }
+
   /** Can be called twice. */
   close(): void {
     // The farewells need the connections, which end with the scope.
@@ -312,11 +337,16 @@ export class VersionNetwork {
     void this.#scope.close(new DOMException('the peer was closed', 'AbortError'));
   }
 
-  #subscribe(have: Version, peers: readonly KnownPeer[], changed: (swarm: KeySwarm) => void) {
+  #subscribe(
+    have: Version,
+    { peers = [], audience }: Pick<KeyFollowOptions, 'peers' | 'audience'>,
+    changed: (swarm: KeySwarm) => void,
+  ) {
     if (have.isPrivate) throw new RangeError('the versions of a private content cannot be followed');
     this.#scope.signal.throwIfAborted();
     const id = versionSwarmOf(have.key);
-    const joined = this.#joinAsPublisher(id) ?? this.#join(id, have, true);
+    const joined = this.#joinAsPublisher(id) ?? this.#join(id, have, true, audience);
+    if (audience) joined.audience = audience;
     const { swarm, search, followers } = joined;
     swarm.learn(have);
     search.setLeecher(true);
@@ -338,7 +368,7 @@ export class VersionNetwork {
     if (joined || !published || this.#scope.isClosed) return joined;
     const isWanted = published.content.state !== 'paused' && this.#joined.size < MAX_JOINED_FOR_OTHERS;
     if (!isWanted && !this.#kept.has(id)) return undefined;
-    const entered = this.#join(id, published.version, false);
+    const entered = this.#join(id, published.version, false, () => published.content.audience);
     // A `share` that was left running must not pass for the publisher.
     this.#scope.spawn(async () => {
       const later = await published.later?.(published.version);
@@ -347,7 +377,7 @@ export class VersionNetwork {
     return entered;
   }
 
-  #join(id: string, known: Version, isFollower: boolean): Joined {
+  #join(id: string, known: Version, isFollower: boolean, audience: AudienceOf | undefined): Joined {
     const events: KeySwarmEvents = {
       changed: () => this.#changed(id, joined),
       search: () => joined.search.more(),
@@ -362,13 +392,28 @@ export class VersionNetwork {
         this.#machinesChanged.emit(known.key);
       },
     };
-    const swarm = new KeySwarm(parseInfoHash(id), known, this.#host, events, this.#scope);
-    const search = new MemberSearch(swarm, this.#host, this.#options, isFollower);
-    const joined: Joined = { swarm, search, followers: new Emitter(), usedMs: this.#scope.clock.now() };
+    const limits = { audience, reach: audience?.()?.reach };
+    const host = {
+      ...this.#host,
+      audience: () => limits.audience?.(),
+      mayDial: (address: string) => this.#allowsLink(limits, address, false),
+    };
+    const swarm = new KeySwarm(parseInfoHash(id), known, host, events, this.#scope);
+    const search = new MemberSearch(swarm, host, this.#options, isFollower);
+    const usedMs = this.#scope.clock.now();
+    const joined: Joined = Object.assign(limits, { swarm, search, followers: new Emitter(), usedMs });
     this.#joined.set(id, joined);
     swarm.setPublisher(!isFollower);
     this.#timer ??= this.#scope.every(TICK_MS, () => this.#tick(this.#scope.clock.now())).unref();
     return joined;
+  }
+
+  #allowsLink({ audience }: Pick<Joined, 'audience'>, host: string, isIncoming: boolean): boolean {
+    return this.#options.cluster?.isNamed === true || (audience?.()?.allowsLink(host, isIncoming) ?? true);
+  }
+
+  #swarmOf(id: string) {
+    return { infoHash: parseInfoHash(id), audience: this.#published.get(id)?.content.audience };
   }
 
   #changed(id: string, { swarm, followers }: Joined): void {
@@ -385,7 +430,7 @@ export class VersionNetwork {
       .nextBatch(OBSERVED_AT_ONCE)
       .filter((id) => !this.#joined.get(id)?.search.isInCluster && this.#published.get(id)?.content.state !== 'paused')
       .map((id) => ({
-        infoHash: parseInfoHash(id),
+        ...this.#swarmOf(id),
         counted: (counts: { leechers: number }) => this.#counted(id, counts),
       }));
   }

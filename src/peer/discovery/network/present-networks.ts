@@ -1,0 +1,134 @@
+import { ASLEEP_MS, LOOK_MS } from '../../../net/address-watch.ts';
+import { type InterfaceChoice, localInterfaces } from '../../../net/discovery/local-interfaces.ts';
+import type { Card, RouterTable } from '../../../net/router-table.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { Audience, type NetworkIds, type Surroundings } from './audience.ts';
+import type { MachineNetwork } from './machine-network.ts';
+import { Stay } from './stay.ts';
+
+/** No machine changes networks faster. Whoever asks after this time gets a new look at the system. */
+export const FRESH_MS = 100;
+/** An item that is added without a network takes the one that comes within this time, as at a boot. */
+export const CONNECT_WITHIN_MS = 60_000;
+/** How often a silent router is asked for, while its network is new, and afterwards. */
+const ASK_ROUTER_MS = { early: 250, late: 10_000 };
+/** Items with the same networks share one `Audience`, if it is among the latest. */
+const MAX_SHARED = 100;
+
+/** Knows which networks this machine is in, and makes the audiences of items. */
+export class PresentNetworks {
+  /** Emits after a network has come or gone, or was recognized. */
+  readonly changes = new Emitter();
+  readonly #machine: Pick<MachineNetwork, 'interfaces'>;
+  readonly #routers: RouterTable | undefined;
+  readonly #choice: InterfaceChoice;
+  readonly #scope: Scope;
+  readonly #audiences = new RecentMap<string, Audience>(MAX_SHARED);
+  /** Is replaced at each change, and only then. */
+  #surroundings: Surroundings = { stays: [], used: [], loopbackCards: [], sinceUnixMs: 0 };
+  #description: string | undefined;
+  #addresses = '';
+  /** Only this clock includes sleep. */
+  #lookedAtUnixMs: number | undefined;
+  #askAtMs = Number.POSITIVE_INFINITY;
+  #nextLook: Timer | undefined;
+
+  constructor(machine: Pick<MachineNetwork, 'interfaces' | 'routerTable'>, choice: InterfaceChoice, scope: Scope) {
+    this.#machine = machine;
+    this.#routers = machine.routerTable?.();
+    this.#choice = choice;
+    this.#scope = scope;
+    this.#look();
+  }
+
+  /** The networks that the machine is in now. @param withinMs see CONNECT_WITHIN_MS */
+  here(withinMs = CONNECT_WITHIN_MS): Audience {
+    const { stays } = this.#now();
+    if (!stays.some(({ isPhysical }) => isPhysical)) {
+      return this.audience(Audience.idsOf(stays, this.#scope.clock.unixMs() + withinMs));
+    }
+    // Each container adds a card without an address.
+    return this.audience(Audience.idsOf(stays.filter((stay) => stay.isPhysical || stay.isConfigured)));
+  }
+
+  /** The network of a neighbour. For any other machine, the same as `here`. */
+  around(host: string): Audience {
+    const near = this.#now().stays.filter((stay) => stay.reaches(host));
+    return near.length > 0 ? this.audience(Audience.idsOf(near)) : this.here();
+  }
+
+  /** Returns the audience of stored IDs. Its own `ids` include what has been learned since they were stored. */
+  audience(stored: NetworkIds): Audience {
+    const ids = Audience.renewed(stored, this.#now().stays, this.#scope.clock.unixMs());
+    const key = ids.join();
+    const audience = this.#audiences.get(key) ?? new Audience(ids, this.#now);
+    this.#audiences.set(key, audience);
+    return audience;
+  }
+
+  readonly #now = (): Surroundings => {
+    if (Math.abs(this.#scope.clock.unixMs() - this.#lookedAtUnixMs!) >= FRESH_MS) this.#look();
+    return this.#surroundings;
+  };
+
+  #look(): void {
+    const { clock } = this.#scope;
+    const unixMs = clock.unixMs();
+    const isAtStart = this.#lookedAtUnixMs === undefined;
+    const hasSlept = unixMs - (this.#lookedAtUnixMs ?? unixMs) > ASLEEP_MS;
+    const all = this.#machine.interfaces();
+    const cards: Card[] = Object.entries(all).map(([name, addresses = []]) => ({ name, addresses }));
+    const outer = cards.filter(({ addresses }) => addresses.some(({ internal }) => !internal));
+    const addresses = JSON.stringify(outer);
+    const mayAsk = hasSlept || addresses !== this.#addresses || clock.now() >= this.#askAtMs;
+    const routers = this.#routers?.read(outer, mayAsk);
+    const stays = outer.map((card) => {
+      const facts = {
+        ...card,
+        router: routers?.get(card.name),
+        linkChanges: this.#routers?.linkChanges(card.name) ?? '',
+      };
+      const former = this.#surroundings.stays.find((stay) => stay.card.name === card.name);
+      const stay = !hasSlept && former?.continuesWith(facts) ? former : new Stay(facts, unixMs);
+      stay.update(facts, clock.now(), isAtStart);
+      return stay;
+    });
+    const usedCards = localInterfaces(this.#choice, all).map(({ card }) => card);
+    const used = stays.filter(({ card }) => usedCards.includes(card.name));
+    this.#addresses = addresses;
+    // A program may have taken long.
+    this.#lookedAtUnixMs = clock.unixMs();
+    this.#askRouters(used, mayAsk);
+    const loopbackCards = cards.filter((card) => !outer.includes(card)).map(({ name }) => name);
+    this.#note({ stays, used, loopbackCards, sinceUnixMs: Math.round(unixMs) });
+    this.#nextLook?.cancel();
+    const waitMs = used.every(({ isCertain }) => isCertain) ? LOOK_MS : FRESH_MS;
+    if (!this.#scope.isClosed) this.#nextLook = this.#scope.after(waitMs, () => this.#look()).unref();
+  }
+
+  #askRouters(used: readonly Stay[], isDue: boolean): void {
+    const silent = used.filter(({ silentRouter }) => silentRouter);
+    const isEarly = used.some(({ isCertain }) => !isCertain);
+    if (silent.length === 0 && !isEarly) this.#askAtMs = Number.POSITIVE_INFINITY;
+    else if (isDue || this.#askAtMs === Number.POSITIVE_INFINITY) {
+      for (const { silentRouter, card } of silent) this.#routers?.resolve(silentRouter!, card);
+      this.#askAtMs = this.#scope.clock.now() + ASK_ROUTER_MS[isEarly ? 'early' : 'late'];
+    }
+  }
+
+  #note(surroundings: Surroundings): void {
+    const describe = ({ card, id, network, isCertain, isPhysical }: Stay) =>
+      `${card.name}${isPhysical ? '' : ' (virtual)'} is ${isCertain ? 'in' : 'perhaps in'} ${network}, stay ${id}`;
+    const description = surroundings.stays.map(describe).join('; ') || 'none';
+    if (description === this.#description) return;
+    const isFirst = this.#description === undefined;
+    this.#description = description;
+    this.#surroundings = surroundings;
+    this.#scope.logger.debug(`networks: ${description}`);
+    // The caller may be in the middle of its work.
+    if (!isFirst && !this.#scope.isClosed) this.#scope.soon(() => this.changes.emit());
+  }
+}

@@ -1,6 +1,7 @@
 import type { Scope } from '../../runtime/scope.ts';
 import type { AnnouncedContent, AnnouncingStatus } from '../discovery/announcement.ts';
 import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
+import type { PresentNetworks } from '../discovery/network/present-networks.ts';
 import { refusalOf } from '../discovery/trackers/tracker-error.ts';
 import type { Candidates, KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { Download } from '../swarm/download.ts';
@@ -15,6 +16,10 @@ const ENOUGH_SESSIONS = 3;
 
 /** What all contents of a peer use to find other peers, and to be found. */
 export interface PeerSources extends AnnounceTargets {
+  /** Without it, contents are offered in all networks. */
+  readonly networks?: Pick<PresentNetworks, 'audience'> | undefined;
+  /** True if the user has named the instances of the cluster. They then count like a content's own trackers. */
+  readonly isTrackerNamed?: boolean | undefined;
   readonly pathKeys?: PathKeys | undefined;
   /** Receives each warning of a tracker once. */
   readonly warned?: (content: Pick<AnnouncingContent, 'sha1' | 'name'>, message: string) => void;
@@ -88,6 +93,11 @@ export class ContentAnnounces {
   /** Tells the trackers immediately that there is news. */
   changed(): void {
     this.#presence.announcing?.changed();
+  }
+
+  /** See `Announcing.widened`. */
+  widened(): void {
+    this.#presence.announcing?.widened();
   }
 
   /** Lets the trackers take this peer for a new one. */

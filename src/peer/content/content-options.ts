@@ -1,5 +1,6 @@
 import type { LinkUrls } from '../../bittorrent/magnet.ts';
 import type { Sent } from '../../bittorrent/metainfo.ts';
+import type { NetworkIds } from '../discovery/network/audience.ts';
 import type { FileCopies, FollowedLinks } from '../disk/file-layer.ts';
 import type { StateTable } from '../disk/state-table.ts';
 import type { Place } from '../disk/work-folders/place.ts';
@@ -48,8 +49,16 @@ export interface AddOptions {
   readonly beforeOpening?: ((metainfo: Uint8Array) => Promise<void>) | undefined;
 }
 
+/** How a command wants a content to be offered to neighbours. Its entry decides, and stores it. */
+export interface AskedOffering {
+  /** For an entry that has none yet. Default: those that the machine is in. */
+  readonly networks?: NetworkIds | undefined;
+  /** True if it comes from a torrent file or a magnet link. See `AnnouncedContent`. */
+  readonly isUnlisted?: boolean | undefined;
+}
+
 /** What a `PeerContent` starts with. */
-export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions, LinkUrls {
+export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions, LinkUrls, AskedOffering {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   /** A torrent file. If omitted, it is fetched from peers. */

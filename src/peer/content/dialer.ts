@@ -42,7 +42,8 @@ export class Dialer {
     const { candidates, scope, wake, linkOwner } = content;
     while (candidates.size > 0 && linkOwner?.seeksPeers) {
       if (!this.#mayConnect) return void this.#crowdedOut.add(content);
-      const isFree = (each: PeerEndpoint) => !linkOwner.isConnectedTo(each) && handshakes.isFree(each, wake);
+      const isFree = (each: PeerEndpoint) =>
+        content.allowsLink(each.host, false) && !linkOwner.isConnectedTo(each) && handshakes.isFree(each, wake);
       const endpoint = nextToDial(scope.clock.now(), candidates, linkOwner.dialLimits, isFree);
       if (!endpoint) return;
       // A tracker that knows several addresses of ours returns the others.

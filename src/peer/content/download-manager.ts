@@ -455,6 +455,7 @@ export class DownloadManager implements ContentHost {
     if (this.#proven.get(link) !== (content?.sent && content)) return 'it has no key for this content';
     if (!content)
       return this.#askOtherSwarms((each) => each.accept(infoHash, link)) ?? 'this peer does not have the content';
+    if (!content.allowsLink(link.remote.host, true)) return 'the content is not offered in this network';
     if (!this.#dialer.makeRoomFor(link)) return 'this peer has too many connections';
     content.holdLinks();
     const { linkOwner } = content;

@@ -15,6 +15,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
+import type { Audience } from '../discovery/network/audience.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { CHANGES, type Storage } from '../store/storage.ts';
@@ -29,7 +30,7 @@ import type { TorrentUrls } from '../swarm/web/torrent-urls.ts';
 import type { WebSeedProblem } from '../swarm/web/web-seed.ts';
 import { ContentAnnounces, type PeerSources } from './content-announces.ts';
 import { ContentLoop, type LoopedContent } from './content-loop.ts';
-import type { AddOptions, PeerContentOptions, PreviewMode, StartMode } from './content-options.ts';
+import type { AddOptions, AskedOffering, PeerContentOptions, PreviewMode, StartMode } from './content-options.ts';
 import { type ContentState, isStopped, type OpenFile, openFileOf, problemOf, shownState } from './content-state.ts';
 import { isHeldByUpdate, stopOf } from './next-state.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
@@ -79,6 +80,12 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   search: MetadataFetch | undefined;
   /** Defined once the search has asked the URLs of its magnet link for the torrent file. */
   torrentUrls: TorrentUrls | undefined;
+  /** Those of its entry, see `setAudience`. Until it has one, it is offered in no network. */
+  audience: Audience | undefined;
+  isUnlisted = false;
+  /** `Audience.reach` and `isAway`, as announces and listeners know them. */
+  #reach = '';
+  #wasAway = false;
   #options: PeerContentOptions;
   readonly #manager: ContentHost;
   readonly #sources: PeerSources;
@@ -100,6 +107,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.infoHash = options.infoHash;
     this.sha1 = formatInfoHash(options.infoHash);
     this.folder = options.folder;
+    this.audience = sources.networks?.audience([]);
     this.versions = new VersionKeeper(this, options);
     if (options.metainfo) this.#learn(options.metainfo);
     for (const peer of [...(options.peers ?? []), ...(options.neighbours ?? [])]) this.candidates.add(peer);
@@ -139,7 +147,17 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return problemOf(this.#loop.state)?.paths?.map((path) => join(this.folder, path));
   }
 
-  /** Why it makes no progress, although it is neither paused nor complete. */
+  get askedOffering(): AskedOffering {
+    return this.#options;
+  }
+
+  /** True if it waits, because it has only the neighbours, and these are of another network than its audience. */
+  get isAway(): boolean {
+    if (!this.audience?.isAway || this.#worksEverywhere || this.state === 'paused') return false;
+    return this.state !== 'downloading' || !this.#download?.transfer?.connections.sources.size;
+  }
+
+  /** Why it makes no progress, although it is neither paused nor complete; or why it `isAway`. */
   get stall(): ContentStall | undefined {
     return this.stalls.current;
   }
@@ -349,6 +367,11 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#manager.address?.port ?? 0;
   }
 
+  /** Returns whether a connection with this machine may carry it. */
+  allowsLink(host: string, isIncoming: boolean): boolean {
+    return (this.audience?.allowsLink(host, isIncoming) ?? true) || this.#worksEverywhere;
+  }
+
   progress(): Progress {
     return this.#download?.progress() ?? { uploaded: 0, downloaded: 0, left: undefined };
   }
@@ -484,6 +507,29 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** Lets peers wait while its files are opened or checked. Some clients return only a minute after a refusal. */
   holdLinks(): void {
     if (!this.linkOwner && this.hasTorrent && this.state !== 'paused') this.search = this.#manager.newSearch(this);
+  }
+
+  /** Its entry calls this, also whenever the networks of the machine have changed. */
+  setAudience(audience: Audience, isUnlisted: boolean): void {
+    const isListedNow = this.isUnlisted && !isUnlisted;
+    this.audience = audience;
+    this.isUnlisted = isUnlisted;
+    const sessions = audience.isSettled ? this.#download?.transfer?.connections.sessions.values() : undefined;
+    for (const session of sessions ?? []) {
+      const { remote, incoming } = session.link;
+      if (!this.allowsLink(remote.host, incoming)) session.close('the content is not offered in this network');
+    }
+    if (isListedNow) this.#announces.enterAnew();
+    if (audience.reach !== this.#reach) {
+      this.#reach = audience.reach;
+      this.#announces.widened();
+      this.candidates.retryAll();
+    }
+    if (audience.isAway === this.#wasAway) return;
+    this.#wasAway = audience.isAway;
+    this.stalls.restart();
+    this.wake();
+    this.#events.emit({ type: 'stall' });
   }
 
   /** Tells the trackers immediately that this machine has new addresses, and tries all known peers again. */
@@ -696,6 +742,11 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.candidates.retryAll();
     this.#loop.desired.wantsManifest = true;
     this.#download!.manifestReleased();
+  }
+
+  /** Trackers bring peers from any network, and a sent content needs a key. */
+  get #worksEverywhere(): boolean {
+    return this.#sources.isTrackerNamed === true || this.sent !== undefined || this.tiers.length > 0;
   }
 
   get #metainfo(): Metainfo | undefined {

@@ -5,6 +5,7 @@ import type { Sent } from '../../bittorrent/metainfo.ts';
 import { sourceProblem } from '../../net/source-addresses.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { AnnouncingStatus } from '../discovery/announcement.ts';
+import type { Audience } from '../discovery/network/audience.ts';
 import type { Candidates } from '../swarm/connecting/candidates.ts';
 import type { Download } from '../swarm/download.ts';
 import type { DownloadState } from '../swarm/download-status.ts';
@@ -16,6 +17,7 @@ import type { OpenFile } from './content-state.ts';
 /** docs/reference/stalls.md explains each. */
 export type StallCode =
   | 'NO_ADDRESS'
+  | 'OTHER_NETWORK'
   | 'NO_PEERS'
   | 'UNREACHABLE'
   | 'NO_METADATA'
@@ -36,6 +38,12 @@ export interface StallReason {
   readonly message: string;
 }
 
+/** Commands and pages add what to do. */
+export const OTHER_NETWORK: StallReason = {
+  code: 'OTHER_NETWORK',
+  message: 'it was not added in this network, so it is not offered here',
+};
+
 /** The parts of a `PeerContent` that show its progress, and what prevents it. */
 export interface StalledContent {
   readonly scope: Scope;
@@ -44,6 +52,8 @@ export interface StalledContent {
   readonly isOpening: boolean;
   readonly isStaged: boolean;
   readonly isPreview: boolean;
+  readonly isAway: boolean;
+  readonly audience: Audience | undefined;
   readonly torrentBytes: number;
   readonly sent: Sent | undefined;
   readonly tiers: readonly (readonly string[])[];
@@ -58,6 +68,7 @@ export interface StalledContent {
 
 /** @param content one that is neither paused nor complete */
 export function stallReason(content: StalledContent): StallReason {
+  if (content.isAway) return OTHER_NETWORK;
   const local = localReason(content);
   if (local) return local;
   const loss = sourceProblem(content.scope.environment.sources);

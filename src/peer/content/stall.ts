@@ -1,5 +1,5 @@
 import { BlockProgress } from './block-progress.ts';
-import { type StalledContent, type StallReason, stallReason } from './stall-reason.ts';
+import { OTHER_NETWORK, type StalledContent, type StallReason, stallReason } from './stall-reason.ts';
 
 /** After this long without progress, a transfer says why. */
 export const STALL_MS = 10_000;
@@ -35,7 +35,9 @@ export class StallWatch {
   }
 
   get current(): ContentStall | undefined {
-    return this.#current;
+    const { isAway, audience } = this.#content;
+    // Only the user can end that wait, and a complete content has it too.
+    return isAway ? { ...OTHER_NETWORK, since: audience!.sinceUnixMs } : this.#current;
   }
 
   /** Call this at each change of state. */

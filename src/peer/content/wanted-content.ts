@@ -20,10 +20,11 @@ import type { Network } from '../discovery/network/network.ts';
 import { peersOfLink } from '../discovery/peers-of-link.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
+import type { AskedOffering } from './content-options.ts';
 import type { OfferedAs } from './offered-as.ts';
 
 /** What is known about a content to download. Pass it to `ContentList.download`. */
-export interface WantedContent extends LinkUrls {
+export interface WantedContent extends LinkUrls, AskedOffering {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly metainfo?: Uint8Array;
@@ -108,7 +109,7 @@ export function checkedName(name: string): string {
 async function fromMagnet(link: string, network: Network | undefined): Promise<WantedContent> {
   const magnet = readMagnet(link);
   const { peers, refused } = await peersOfLink(magnet.peers, network?.machine.lookUp, network?.scope);
-  return { ...magnet, peers, refusedPeers: refused };
+  return { ...magnet, peers, refusedPeers: refused, isUnlisted: true };
 }
 
 function readMagnet(link: string): Magnet {
@@ -145,7 +146,15 @@ export function wantedTorrent(metainfo: Uint8Array, called: string): WantedConte
   try {
     const { info, trackers } = readMetainfo(metainfo);
     const { infoHash, name } = info;
-    return { infoHash, metainfo, name, size: contentBytes(info), trackers: trackers.flat(), peers: [] };
+    return {
+      infoHash,
+      metainfo,
+      name,
+      size: contentBytes(info),
+      trackers: trackers.flat(),
+      peers: [],
+      isUnlisted: true,
+    };
   } catch (cause) {
     throw notATorrent(called, (cause as Error).message, cause);
   }

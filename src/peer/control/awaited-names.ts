@@ -55,6 +55,7 @@ export class AwaitedNames {
         throw new PeerError('TOO_MANY', `the peer already waits for ${MAX_AWAITED} names; remove some of them`);
       }
       await entry.save({ awaited: request });
+      await this.#entries.audiences.allowHere(entry);
       return this.#begin(entry, request);
     });
   }
@@ -90,6 +91,11 @@ export class AwaitedNames {
     { name, ...options }: NameRequest,
     signal: AbortSignal,
   ): Promise<boolean> {
+    if (!this.#entries.audiences.mayAskByName(entry)) {
+      const { isSettled } = this.#entries.audiences.of(entry);
+      if (isSettled) view.problem = 'you asked for it in another network; to look for it here, run that command again';
+      return false;
+    }
     try {
       await this.#peer.get(name, { ...options, follow: true, isRepeated: true, signal });
       await entry.save({ awaited: undefined });

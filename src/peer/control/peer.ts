@@ -118,7 +118,7 @@ export class Peer {
     discovery: Discovery,
     events: Emitter<PeerNotice>,
   ) {
-    const { cluster, trackers, neighbours, network } = discovery;
+    const { cluster, trackers, neighbours, network, networks } = discovery;
     network.onMoved((addresses) => this.#moved(addresses));
     this.scope = scope;
     this.#events = events;
@@ -128,7 +128,15 @@ export class Peer {
     this.own = own;
     const warned: PeerSources['warned'] = ({ sha1, name }, message) =>
       this.#events.emit({ type: 'tracker warning', sha1, name, message });
-    const sources = { cluster, trackers, neighbours, pathKeys: keys, warned };
+    const sources = {
+      cluster,
+      trackers,
+      neighbours,
+      networks,
+      isTrackerNamed: cluster.isNamed,
+      pathKeys: keys,
+      warned,
+    };
     this.contents = new ContentList(manager, sources);
     const { peerId, transport } = manager;
     const member = {
@@ -144,7 +152,7 @@ export class Peer {
     manager.sharePort(this.versions);
     const { contents, versions } = this;
     const publisher = keys && new Publisher(keys, versions, (warning) => this.#events.emit(warning));
-    this.paths = new Paths({ manager, contents, versions, keys, publisher, hashes, own, scope }, remembers);
+    this.paths = new Paths({ discovery, manager, contents, versions, keys, publisher, hashes, own, scope }, remembers);
   }
 
   /** The port that this peer listens on. */

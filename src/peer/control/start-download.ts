@@ -13,6 +13,7 @@ import { withAdvice, withGuesses } from '../content/missing-name.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
 import { type Directory, nobodyHas } from '../discovery/directory.ts';
+import type { NetworkIds } from '../discovery/network/audience.ts';
 import { findUpdate, startUpdate } from '../paths/update/find-update.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import { noMatch, requireInFolder, type StartedDownload, unprovenPublisher } from './completion.ts';
@@ -66,6 +67,8 @@ interface Request extends LocalGetOptions {
   readonly what: string | TorrentBytes;
   /** Defined if `what` is a URL. */
   readonly fetchTorrent?: (() => Promise<TorrentBytes>) | undefined;
+  /** Those of the machine at the time of the request. */
+  readonly networks: NetworkIds;
   /** The default download folder. */
   readonly downloads: string;
   /** Owns what keeps running after the request. */
@@ -85,7 +88,16 @@ interface Started extends Pick<StartedDownload, 'id' | 'sha1' | 'hope' | 'publis
  * @throws {PeerError} BAD_REQUEST, SHARED, ELSEWHERE, OTHER_PUBLISHER; as `findWanted`, `findUpdate` and
  * `VersionedPath`
  */
-export async function startDownload(peer: Peer, request: Request): Promise<Started> {
+export async function startDownload(peer: Peer, request: Omit<Request, 'networks'>): Promise<Started> {
+  const { entries } = peer.paths;
+  const here = peer.discovery.networks.here();
+  const started = await startAsAsked(peer, { ...request, networks: here.ids });
+  // A repetition is not the user's.
+  if (!request.isRepeated) await entries.audiences.allow(entries.get(started.id), here);
+  return started;
+}
+
+async function startAsAsked(peer: Peer, request: Request): Promise<Started> {
   const { what, atomic, files, follow, previous } = request;
   if (atomic && files)
     throw new PeerError('BAD_REQUEST', 'an atomic download has whole versions, so its files cannot be chosen');
@@ -127,7 +139,12 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const update = isUpdate ? await findUpdate(peer, asked) : undefined;
   const found = update?.wanted ?? (await find());
   if (found.origin) request.onFound?.(`Found ${found.name}, ${found.origin}`);
-  const wanted = { ...found, name: found.name ?? request.name, saveAs: saveAs ?? found.saveAs };
+  const wanted = {
+    ...found,
+    networks: request.networks,
+    name: found.name ?? request.name,
+    saveAs: saveAs ?? found.saveAs,
+  };
   // Without patterns, also download the files that an earlier run left out.
   const choices = {
     ...choicesOf(request),
@@ -174,6 +191,7 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
     content,
     found,
     find: lookUp,
+    mayAsk: () => peer.paths.entries.audiences.mayAskByName(peer.paths.entries.of(content)),
     isFollowed: () => peer.paths.statusOf(content.sha1) !== undefined,
     received: () => peer.manager.traffic.downMeter.total,
   };

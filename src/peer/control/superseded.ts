@@ -35,6 +35,8 @@ export interface NamedDownload {
   /** What its name led to, and the same search again. */
   readonly found: WantedContent;
   readonly find: () => Promise<WantedContent>;
+  /** Returns false in a network that must not hear the name. */
+  readonly mayAsk: () => boolean;
   /** A follower that knows a version hears of later ones from its publisher. */
   readonly isFollowed: () => boolean;
   /** Returns the bytes that the peer has received. A download may only be waiting for its turn. */
@@ -55,7 +57,7 @@ export async function whenSuperseded(download: NamedDownload, signal: AbortSigna
     const isWaiting = content.state === 'metadata' || content.state === 'downloading';
     idleMs = isWaiting && received() === before ? idleMs + waitMs : 0;
     // No answer is no news.
-    const next = idleMs > 0 ? await find().catch(() => undefined) : undefined;
+    const next = idleMs > 0 && download.mayAsk() ? await find().catch(() => undefined) : undefined;
     const sha1 = next && formatInfoHash(next.infoHash);
     if (!next || !sha1 || sha1 === content.sha1 || next.name !== found.name || received() !== before) continue;
     const known = content.version ? [content.version] : (found.claimed ?? []);

@@ -8,6 +8,7 @@ import type { ContentJob, ContentOwner } from '../content/content-job.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import { Entry, type EntryParts, PlacedEntry } from './entry.ts';
+import { EntryAudiences } from './entry-audiences.ts';
 import { type EntryRecord, withValue } from './entry-record.ts';
 import { mayExist } from './may-exist.ts';
 
@@ -22,6 +23,7 @@ interface Membership {
 
 /** Methods throw `StoreError`. */
 export class Entries implements ContentOwner {
+  readonly audiences: EntryAudiences;
   readonly #parts: EntryParts;
   /** By folder and name. A place keeps its object even while it is empty, because a command may be holding it. */
   readonly #placed = new Map<string, Map<string, PlacedEntry>>();
@@ -33,6 +35,7 @@ export class Entries implements ContentOwner {
 
   constructor(parts: EntryParts) {
     this.#parts = parts;
+    this.audiences = new EntryAudiences(parts);
   }
 
   /** Also the empty ones. */
@@ -119,12 +122,17 @@ export class Entries implements ContentOwner {
   join(sha1: string, entry: Entry): void {
     const { records, contents } = this.#parts;
     const from = this.#bySha1.get(sha1)?.entry;
-    this.#bySha1.set(sha1, { entry, content: contents.get(sha1) });
-    if (from === entry) return;
+    const content = contents.get(sha1);
+    this.#bySha1.set(sha1, { entry, content });
+    if (from === entry) {
+      this.audiences.joined(entry, content);
+      this.#write();
+      return;
+    }
     const receipt = from?.saved?.receipts?.[sha1];
     const taken = from && this.#takeOut(sha1, from);
     // A download that moves is still the same item. Two shared paths with equal bytes are not.
-    const { sharedMs, place } = (from?.place && contents.get(sha1)?.wanted) ?? {};
+    const { sharedMs, place } = (from?.place && content?.wanted) ?? {};
     const isSameItem = sharedMs === undefined && place === undefined;
     if (from && isSameItem && from.contents.length === 0 && !from.saved?.url) this.#passId(from, entry);
     entry.sha1s = entry.sha1s.concat(sha1);
@@ -133,6 +141,7 @@ export class Entries implements ContentOwner {
     if (receipt) records.set(entry, { ...entry.saved, receipts: withValue(entry.saved?.receipts, sha1, receipt) });
     if (!entry.place && entry.saved?.sha1 !== sha1) records.set(entry, { ...entry.saved, sha1 });
     if (!entry.saved) records.set(entry, NO_FIELDS);
+    this.audiences.joined(entry, content, isSameItem ? from?.saved : undefined);
     if (from && isSameItem) this.endIfEmpty(from);
     this.#write();
   }

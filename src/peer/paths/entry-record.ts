@@ -8,6 +8,7 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { ContentJob } from '../content/content-job.ts';
+import type { NetworkIds } from '../discovery/network/audience.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { KeptFile } from '../disk/work-folders/kept-files.ts';
 import type { Place } from '../disk/work-folders/place.ts';
@@ -76,8 +77,12 @@ export interface StoredTwin {
   readonly isPaused: boolean;
 }
 
-/** A plain download has none of these fields. */
+/** A plain download has only `networks`. */
 export interface EntryRecord {
+  /** Where it is offered to neighbours. Missing if it has only sent contents. See `entry-audiences.ts`. */
+  readonly networks?: NetworkIds | undefined;
+  /** See `AskedOffering`. */
+  readonly isUnlisted?: boolean | undefined;
   /** Its content, until that has a place. */
   readonly sha1?: string | undefined;
   /** The watched path or the followed key. */

@@ -7,6 +7,7 @@ import { FILE_POLICIES } from '../base/file-policy.ts';
 import type { ResumeOptions } from '../content/content-list.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
+import type { NetworkIds } from '../discovery/network/audience.ts';
 import { UpdateError } from '../disk/switch/update-error.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
@@ -49,6 +50,7 @@ export class Paths {
       updateIn: (...what) => this.updateIn(...what),
     });
     this.#shares = parts.scope.child();
+    scope.defer(parts.discovery.networks.changes.on(() => this.entries.audiences.renew(this.entries.all)));
     parts.contents.setOwner(this.entries);
     scope.defer(() => Promise.all(this.entries.all.map((entry) => entry.close())));
   }
@@ -61,10 +63,12 @@ export class Paths {
   async restore(): Promise<void> {
     const { contents, publisher } = this.#parts;
     const updates = new ResumedUpdates(this, this.#parts);
+    this.entries.audiences.isRestoring = this.#remembers;
     await this.entries.load(this.#remembers);
     await updates.finishSwitches(this.#remembers);
     if (!this.#remembers) return;
     await contents.restore(async () => {
+      await this.#restoreAudiences();
       for (const content of contents.all) publisher?.restore(content);
       await updates.resumeAll();
     });
@@ -80,7 +84,9 @@ export class Paths {
    * @throws as `sharePath`
    */
   share(path: string, options: SharePathOptions = {}): Promise<SharedPath> {
-    return this.#share(this.entries.atPath(path), path, options, false);
+    const entry = this.entries.atPath(path);
+    if (options.sentBy !== undefined) return this.#share(entry, path, options, false);
+    return this.#offerHere(entry, (networks) => this.#share(entry, path, { ...options, networks }, false));
   }
 
   /** Returns what `share` would find. @throws as `surveyPath` */
@@ -97,7 +103,8 @@ export class Paths {
 
   /** See `Sources`. */
   watch(path: string, options: WatchOptions): Promise<SharedPath> {
-    return this.#sources.watch(this.entries.atPath(path), options);
+    const entry = this.entries.atPath(path);
+    return this.#offerHere(entry, (networks) => this.#sources.watch(entry, { ...options, networks }));
   }
 
   /** See `Sources`. */
@@ -215,6 +222,26 @@ export class Paths {
   /** Ends all sources, and waits for switches under way. */
   close(): Promise<void> {
     return this.#parts.scope.close(toStoreError());
+  }
+
+  async #restoreAudiences(): Promise<void> {
+    const { all, audiences } = this.entries;
+    const isOffered = ({ contents, saved: { source, awaited, url, twins, update } = {} }: Entry) =>
+      contents.some(({ sent }) => !sent) || Boolean(source ?? awaited ?? url ?? twins ?? update);
+    const lacking = all.filter((entry) => !entry.saved?.networks && isOffered(entry));
+    if (lacking.length > 0) (await import('./migrations/first-networks.ts')).giveFirstNetworks(lacking, this.#parts);
+    audiences.isRestoring = false;
+    audiences.renew(all);
+  }
+
+  /** The networks of the command count, because the machine may have moved when the files are hashed. */
+  async #offerHere(entry: Entry, share: (networks: NetworkIds) => Promise<SharedPath>): Promise<SharedPath> {
+    const here = this.#parts.discovery.networks.here();
+    const shared = await share(here.ids);
+    // Another path may serve the same bytes.
+    for (const each of new Set([entry, this.entries.of(shared.content)]))
+      await this.entries.audiences.allow(each, here, true);
+    return shared;
   }
 
   /** @param caller the entry whose loop calls this, if any */

@@ -6,6 +6,7 @@ import type { Sent } from '../../bittorrent/metainfo.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { Version } from '../base/versions/version.ts';
+import type { AskedOffering } from '../content/content-options.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { FileCopies } from '../disk/file-layer.ts';
 import { SourceError } from '../disk/tree/source.ts';
@@ -22,7 +23,9 @@ import { hashedPathOf, needsOwnHash, sha1Of, tagged } from './path-hash.ts';
 import type { PathParts } from './path-parts.ts';
 import { isMovedAway, isSameFile, type Verdict, verdictOn } from './same-bytes.ts';
 
-export interface SharePathOptions extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'> {
+export interface SharePathOptions
+  extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'>,
+    Pick<AskedOffering, 'networks'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
   readonly sentBy?: string | undefined;
   /** The name under which the path was sent before. It stays if the files are the same, and so does their sha1. */
@@ -152,7 +155,8 @@ async function addVersion(
     const replaces = earlier.find((each) => each !== listed && hasKeyOf(each, version))?.sha1;
     const { infoHash } = readMetainfo(metainfo).info;
     const { states: hashedStates, unreadPieces } = torrent;
-    const made = { ...share, infoHash, folder, hashedStates, unreadPieces, copies, areTrackersTyped: true };
+    const { networks } = options;
+    const made = { ...share, networks, infoHash, folder, hashedStates, unreadPieces, copies, areTrackersTyped: true };
     const content = await unlessCancelled(
       contents.add(isNew ? { ...made, version, replaces } : made),
       path,

@@ -7,7 +7,7 @@ import type { Entries } from './entries.ts';
 import { type Entry, type EntryParts, PlacedEntry } from './entry.ts';
 import { Follower, type FollowerParts } from './following/follower.ts';
 import type { SavedFollow, SavedWatch, VersionSource } from './following/version-source.ts';
-import type { Watcher, WatchOptions } from './following/watcher.ts';
+import type { Watcher, WatcherParts, WatchOptions } from './following/watcher.ts';
 import type { SharedPath, SharePathOptions } from './share-path.ts';
 
 /** Of `FollowingStatus.id`. */
@@ -150,13 +150,18 @@ export class Sources {
   async #watcher(entry: PlacedEntry, saved: SavedWatch, first: WatchOptions): Promise<Watcher> {
     // Most peers watch nothing.
     const { watcherOf } = await import('./following/watcher.ts');
-    return watcherOf(saved, first, { ...this.#parts, share: (options) => this.#commands.share(entry, options) });
+    const share: WatcherParts['share'] = (options) =>
+      this.#commands.share(entry, { ...options, networks: first.networks });
+    return watcherOf(saved, first, { ...this.#parts, share });
   }
 
   #follower(first: Entry, saved: SavedFollow): Follower {
     let entry = first;
     return new Follower(saved, first instanceof PlacedEntry ? first.versions : undefined, {
       ...this.#parts,
+      // A follower has an entry of its own until its download has a place.
+      audienceOf: (sha1) =>
+        this.#entries.audiences.of(entry.saved?.networks ? entry : (this.#entries.withSha1(sha1) ?? entry)),
       entryOf: (content) => this.#placedEntryOf(content),
       updateIn: this.#commands.updateIn,
       discard: async (sha1, successor) => {

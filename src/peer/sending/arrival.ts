@@ -30,7 +30,12 @@ export type AskAboutKeys = KeyInquiry['ask'];
 /** Puts an accepted content into its entry. @throws as `destinationOf`, `ContentList.download` and `PlacedEntry.update` */
 export async function receive(peer: SendingPeer, arrival: Arrival, ask: AskAboutKeys): Promise<StartedArrival> {
   const { mode, wanted, options } = arrival;
-  const started = await start(peer, arrival, ask);
+  // The sender's network counts, and no other that this machine is in too.
+  const audience = peer.discovery.networks.around(wanted.peers[0]?.host ?? '');
+  const started = await start(peer, { ...arrival, wanted: { ...wanted, networks: audience.ids } }, ask);
+  const { entries } = peer.paths;
+  const { sent, sharedPath } = started.content;
+  if (!sent && sharedPath === undefined) await entries.audiences.allow(entries.of(started.content), audience);
   if (started.action !== 'keep' || isSenders(arrival, started.content))
     await noteReceipt(peer, started.content, arrival);
   if (mode === 'follow') await peer.paths.follow(started.content, { peers: wanted.peers }, options.publisher);

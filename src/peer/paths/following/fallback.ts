@@ -10,7 +10,14 @@ import type { WholeVersion } from '../versions/whole-version.ts';
 
 const SEARCH = { firstMs: 5_000, longestMs: 60_000 };
 /** With these, this machine is the obstacle, and another version would fare no better. */
-const LOCAL_STALLS: ReadonlySet<StallCode> = new Set(['NO_ADDRESS', 'DISK', 'FILE_OPEN', 'PREPARING', 'FINISHING']);
+const LOCAL_STALLS: ReadonlySet<StallCode> = new Set([
+  'NO_ADDRESS',
+  'OTHER_NETWORK',
+  'DISK',
+  'FILE_OPEN',
+  'PREPARING',
+  'FINISHING',
+]);
 
 export type FallbackParts = Pick<PathParts, 'scope' | 'manager' | 'contents' | 'versions'>;
 

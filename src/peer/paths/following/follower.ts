@@ -12,6 +12,7 @@ import { fileFilter } from '../../base/file-filter.ts';
 import { FILE_POLICIES } from '../../base/file-policy.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
+import type { Audience } from '../../discovery/network/audience.ts';
 import { DAMAGED } from '../../swarm/damage-check.ts';
 import type { PlacedEntry } from '../entry.ts';
 import type { UpdateOptions } from '../update/update-job.ts';
@@ -44,6 +45,8 @@ const RETRY = { firstMs: 1_000, longestMs: 30_000 };
 const LOOK_FOR_DISK_MS = 2_000;
 
 export interface FollowerParts extends FallbackParts {
+  /** Returns the networks in which it may follow. @param sha1 of its present version */
+  audienceOf(sha1: string): Audience;
   /** Returns the entry of a download; undefined if only its torrent can tell its place. */
   entryOf(content: PeerContent): PlacedEntry | undefined;
   /** See `Paths.updateIn`. */
@@ -333,6 +336,7 @@ export class Follower implements VersionSource {
     const { newest, peers } = this.#saved;
     if (!newest || this.#swarm) return;
     const following = this.#parts.versions.follow(newest, {
+      audience: () => this.#parts.audienceOf(this.#present),
       peers: [...(this.#content?.versions.known.sources ?? []), ...peers.map((each) => ({ ...each, isNamed: true }))],
       onVersion: ({ version, peers: hints }) => {
         if (version.number <= this.#saved.newest!.number) return;

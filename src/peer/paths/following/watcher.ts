@@ -12,6 +12,7 @@ import type { SavedWatch, VersionSource } from './version-source.ts';
 export interface WatchOptions
   extends Pick<SavedWatch, 'exclude' | 'ticks' | 'followLinks' | 'trackers'>,
     Pick<SharePathOptions, 'onFound' | 'onProgress' | 'checkSource' | 'onSecrets' | 'signal'>,
+    Pick<SharePathOptions, 'networks'>,
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
 export interface WatcherParts extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {

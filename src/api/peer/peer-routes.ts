@@ -164,7 +164,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       url: '/api/v1/contents/:sha1/resume',
       schema: {
         operationId: 'resumeContent',
-        summary: 'Resume a content that the user or an error has paused',
+        summary: 'Resume a content that the user or an error has paused, and offer it in the present network too',
         params: ContentParamsSchema,
         body: ResumeSchema,
         response: { ...DONE, 400: ErrorSchema, 422: ErrorSchema },

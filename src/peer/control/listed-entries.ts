@@ -87,3 +87,8 @@ export function isStartOfSha1(text: string, sha1: string): boolean {
 function replaces({ sha1, update }: ContentStatus, earlier: ContentStatus): boolean {
   return update?.state === 'updating' && update.from === earlier.sha1 && sha1 !== earlier.sha1;
 }
+
+/** Returns whether an item or its delivery waits, because the user has added it in another network. */
+export function isAway({ stall }: Pick<ContentStatus, 'stall'>): boolean {
+  return stall?.code === 'OTHER_NETWORK';
+}

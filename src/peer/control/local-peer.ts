@@ -14,6 +14,7 @@ import { modeFrom } from './deliveries/delivery-request.ts';
 import type { TryOptions } from './deliveries/delivery-tries.ts';
 import { delivery } from './deliveries/delivery-wait.ts';
 import { rowsOf } from './entry-rows.ts';
+import { isAway } from './listed-entries.ts';
 import { LocalContent } from './local-content.ts';
 import type { Peer, PeerNotice } from './peer.ts';
 import type {
@@ -183,8 +184,12 @@ export class LocalPeer implements PeerControl {
     await Promise.all(this.sha1sOf(id).map((sha1) => this.#pause(sha1)));
   }
 
-  async resume(id: string, options: ResumeOptions = {}): Promise<void> {
+  async resume(id: string, asked: ResumeOptions = {}): Promise<void> {
     const [first, ...others] = this.sha1sOf(id);
+    const status = this.#statuses.get(first);
+    // Like the end of a pause, a new network does not ask for the files that the user has modified.
+    const options = status && isAway(status) && !asked.overwrite ? { ...asked, keepEdits: true } : asked;
+    await this.#allowHere([first, ...others]);
     const isPaused = (sha1: string) => {
       const { state, reason, following } = this.#statuses.get(sha1) ?? {};
       return state === 'paused' && reason === null && !following && !this.#peer.contents.get(sha1)?.isHeldByUpdate;
@@ -220,6 +225,8 @@ export class LocalPeer implements PeerControl {
       throw new PeerError('BAD_REQUEST', 'another path serves these files; share this one with `willOffer` first');
     }
     const mode = modeFrom(options);
+    const { entries } = this.#peer.paths;
+    if (!content.sent) await entries.audiences.allowHere(entries.of(content));
     await this.deliveries.deliver(content, to, mode, { keepOthers: options.keepOthers, lastTry: options.lastTry });
     return this.#delivery(this.#sha1Of(sha1));
   }
@@ -377,6 +384,15 @@ export class LocalPeer implements PeerControl {
     await this.deliveries.restore();
     this.#service = await PeerService.open({ ...parts, deliveries: this.deliveries }, options);
     return this.#service;
+  }
+
+  /** What is only sent gets no networks, which a later share of its path would inherit. */
+  async #allowHere(sha1s: readonly string[]): Promise<void> {
+    const { contents, paths } = this.#peer;
+    for (const sha1 of sha1s) {
+      const entry = paths.entries.withSha1(sha1);
+      if (entry?.saved?.networks && !contents.get(sha1)?.sent) await paths.entries.audiences.allowHere(entry);
+    }
   }
 
   async #pause(sha1: string): Promise<void> {

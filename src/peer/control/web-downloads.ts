@@ -53,6 +53,7 @@ export class WebDownloads {
     });
     manager.sharePort(meetings);
     network.onMoved(() => meetings.moved());
+    peer.paths.entries.audiences.changes.on(() => meetings.audiencesChanged());
     const web = options.web ?? realWeb();
     const entries = urlEntries(peer.paths.entries);
     const parts = { scope, manager, contents, entries, meetings, web, slots: new ConnectionSlots() };

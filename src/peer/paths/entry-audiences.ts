@@ -2,6 +2,7 @@
 // owner of these networks. Its contents get them from here, so each new version has those of the one before.
 
 import { isDeepStrictEqual } from 'node:util';
+import { Emitter } from '../../runtime/emitter.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Audience, NetworkIds } from '../discovery/network/audience.ts';
 import type { Entry, EntryParts } from './entry.ts';
@@ -10,6 +11,8 @@ import type { EntryRecord } from './entry-record.ts';
 type Offering = Pick<EntryRecord, 'networks' | 'isUnlisted'>;
 
 export class EntryAudiences {
+  /** Emits after the networks of the machine or of an entry have changed. */
+  readonly changes = new Emitter();
   /** While it is true, an entry without networks is one of an earlier release, and gets them from its migration. */
   isRestoring = false;
   readonly #parts: EntryParts;
@@ -18,13 +21,13 @@ export class EntryAudiences {
     this.#parts = parts;
   }
 
-  of(entry: Entry): Audience {
-    return this.#parts.discovery.networks.audience(entry.saved?.networks ?? []);
+  of(entry: Entry | undefined): Audience {
+    return this.#parts.discovery.networks.audience(entry?.saved?.networks ?? []);
   }
 
   /** A question for a name goes to all networks of the machine, unless the user has named a tracker. */
   mayAskByName(entry: Entry | undefined): boolean {
-    return this.#parts.discovery.cluster.isNamed || (entry !== undefined && this.of(entry).isEverywhere);
+    return this.#parts.discovery.cluster.isNamed || this.of(entry).isEverywhere;
   }
 
   /**
@@ -40,7 +43,7 @@ export class EntryAudiences {
       isUnlisted: isListed ? undefined : isUnlisted,
     });
     if (!isChanged) return;
-    this.#parts.versions.audiencesChanged();
+    this.changes.emit();
     await this.#parts.records.write(true);
   }
 
@@ -60,9 +63,9 @@ export class EntryAudiences {
 
   /** Call this when the networks of the machine have changed. */
   renew(entries: readonly Entry[]): void {
-    const { records, versions } = this.#parts;
+    const { records } = this.#parts;
     for (const entry of entries) if (entry.saved?.networks) this.#set(entry, entry.saved);
-    versions.audiencesChanged();
+    this.changes.emit();
     records.write(true).catch(records.warn);
   }
 

@@ -44,6 +44,9 @@ export function urlEntries(entries: Entries): UrlEntries {
     jobs: () => entries.all.flatMap(({ saved }) => saved?.url ?? []),
     at: ({ folder, name }) => entries.at({ folder, savedAs: name }),
     join: (id, { folder, name }) => entries.join(id, entries.at({ folder, savedAs: name })),
+    // `save` writes the same row, and reports a failure.
+    allowHere: (id) => void entries.audiences.allowHere(entries.withSha1(id)).catch(() => {}),
+    audienceOf: (id) => entries.audiences.of(entries.withSha1(id)),
     save: async (id, job) => await entries.withSha1(id)?.save({ url: job && { ...job, id } }),
     end(id) {
       const entry = entries.withSha1(id);

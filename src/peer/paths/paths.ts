@@ -51,6 +51,7 @@ export class Paths {
     });
     this.#shares = parts.scope.child();
     scope.defer(parts.discovery.networks.changes.on(() => this.entries.audiences.renew(this.entries.all)));
+    this.entries.audiences.changes.on(() => parts.versions.audiencesChanged());
     parts.contents.setOwner(this.entries);
     scope.defer(() => Promise.all(this.entries.all.map((entry) => entry.close())));
   }
@@ -226,8 +227,8 @@ export class Paths {
 
   async #restoreAudiences(): Promise<void> {
     const { all, audiences } = this.entries;
-    const isOffered = ({ contents, saved: { source, awaited, url, twins, update } = {} }: Entry) =>
-      contents.some(({ sent }) => !sent) || Boolean(source ?? awaited ?? url ?? twins ?? update);
+    const isOffered = ({ contents, saved: { source, awaited, twins, update } = {} }: Entry) =>
+      contents.some(({ sent }) => !sent) || Boolean(source ?? awaited ?? twins ?? update);
     const lacking = all.filter((entry) => !entry.saved?.networks && isOffered(entry));
     if (lacking.length > 0) (await import('./migrations/first-networks.ts')).giveFirstNetworks(lacking, this.#parts);
     audiences.isRestoring = false;

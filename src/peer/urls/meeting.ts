@@ -121,6 +121,11 @@ export class UrlMeeting {
     this.members.moved();
   }
 
+  /** See `MemberSearch`. */
+  followAudience(): void {
+    this.#search.followAudience();
+  }
+
   #announce(changes: Partial<FetchStatus>): void {
     const bytes = this.#seeker?.bytes() ?? this.#own.bytes;
     this.#own = { ...this.#own, bytes, ...changes, beat: this.#own.beat + 1 };

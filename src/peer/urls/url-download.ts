@@ -284,7 +284,7 @@ export class UrlDownload {
 
   #join(sha256: string, role: Seeker | Held): UrlMeeting | undefined {
     const scope = this.#parts.scope.child();
-    const meeting = this.#parts.meetings.join(sha256, role, scope);
+    const meeting = this.#parts.meetings.join(sha256, role, scope, () => this.#parts.entries.audienceOf(this.id));
     if (meeting) this.#membership = { sha256, meeting, scope };
     else void scope.close();
     return meeting;

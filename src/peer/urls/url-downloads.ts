@@ -178,6 +178,7 @@ export class UrlDownloads {
       await this.#at(job)?.removal;
       const former = this.#toReplace(job, request, options.onReplaced);
       const download = former ?? this.#enterNew(job);
+      if (share) this.#parts.entries.allowHere(download.id);
       // Without ranges, a new start would lose all bytes.
       const isRepeated = download.state.name === 'running' && isDeepStrictEqual(download.job.request, request);
       if (isRepeated && !overwrite) reply?.close();

@@ -5,6 +5,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import type { ContentList } from '../content/content-list.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import type { Audience } from '../discovery/network/audience.ts';
 import type { StoredState } from '../disk/stored-state.ts';
 import type { UrlMeetings } from './meetings.ts';
 import type { ConnectionSlots } from './server/connection-slots.ts';
@@ -75,6 +76,10 @@ export interface UrlEntries {
   };
   /** Gives a download to the entry of a place. */
   join(id: string, place: UrlPlace): void;
+  /** Adds the present networks to those of a shared download. Its next `save` makes that durable. */
+  allowHere(id: string): void;
+  /** Returns the networks in which a shared download may meet its neighbours. */
+  audienceOf(id: string): Audience;
   /** @param job undefined deletes it @throws {StoreError} */
   save(id: string, job: UrlJob | undefined): Promise<void>;
   /** Takes a download out of its entry, which ends unless it has more. */

@@ -6,6 +6,7 @@ import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { endsTheWait, hasFailed, isGone, pathOf } from '../../../peer/control/completion.ts';
 import {
   entriesNamed,
+  isAway,
   isStartOfSha1,
   type ListedEntry,
   onlyContent,
@@ -55,7 +56,7 @@ export function pauseCommand() {
 
 export function resumeCommand() {
   return runningPeerCommand('resume')
-    .description('Resume paused downloads or shares of the running peer')
+    .description('Resume paused downloads or shares of the running peer, and offer them in this network too')
     .argument('[content...]', CONTENT)
     .option('--all', 'Resume everything')
     .addOption(new Option('--overwrite', 'Replace existing files of yours that have the same names').conflicts('all'))
@@ -135,7 +136,10 @@ async function changeEach(
     const others = texts.filter((text) => awaitedAs(text).length === 0);
     // `resume --all` does not ask for the files that the user has moved away or edited.
     const isLeft = (each: ContentStatus) =>
-      command.name() === 'resume' && each.taken && (isGone(each) || (each.following?.state ?? each.state) !== 'paused');
+      command.name() === 'resume' &&
+      each.taken &&
+      !isAway(each) &&
+      (isGone(each) || (each.following?.state ?? each.state) !== 'paused');
     const chosen = finished
       ? (await finishedContents(peer, contents)).map(onlyContent)
       : all

@@ -1,3 +1,4 @@
+import { isAway } from '../../../peer/control/listed-entries.ts';
 import type { ContentStatus, PeerEvent, Stall } from '../../../peer/control/peer-control.ts';
 
 interface Output {
@@ -11,17 +12,23 @@ interface Reported {
   readonly warnedOf: Set<string>;
 }
 
-export function stallLine({ name, sha1 }: ContentStatus, { message }: Stall): string {
-  return `${name ?? sha1} is waiting: ${message}`;
+/** @param isOfCommand true if a command in a terminal has it, which `resume` cannot reach */
+export function stallLine(content: ContentStatus, { message }: Stall, isOfCommand = false): string {
+  const { name, sha1 } = content;
+  const remedy = isOfCommand ? 'stop the command and run it again' : `run \`swarmkeeper resume ${sha1}\``;
+  return `${name ?? sha1} is waiting: ${message}${isAway(content) ? `. To allow this network, ${remedy}` : ''}`;
 }
 
 /** Says why downloads make no progress. Programs hear each change of the code; people hear each code once. */
 export class StallNews {
   readonly #output: Output;
-  /** By sha1, for downloads that are under way. */
+  readonly #isOfCommand: boolean;
+  /** By sha1, for downloads that are under way, and for what waits for its network. */
   readonly #reported = new Map<string, Reported>();
 
-  constructor(output: Output) {
+  /** @param isOfCommand see `stallLine` */
+  constructor(output: Output, isOfCommand = false) {
+    this.#isOfCommand = isOfCommand;
     this.#output = output;
   }
 
@@ -33,7 +40,8 @@ export class StallNews {
   update(content: ContentStatus): void {
     const { id, sha1, name, state, stall } = content;
     const reported = this.#reported.get(sha1) ?? { code: undefined, warnedOf: new Set() };
-    if (state === 'seeding' || state === 'paused') this.#reported.delete(sha1);
+    const wasAway = reported.code === 'OTHER_NETWORK';
+    if (!stall && (wasAway || state === 'seeding' || state === 'paused')) this.#reported.delete(sha1);
     if (stall?.code === reported.code) return;
     reported.code = stall?.code;
     if (!stall) {
@@ -42,7 +50,7 @@ export class StallNews {
     }
     const { code, message, since } = stall;
     this.#output.say([], { event: 'stalled', id, sha1, name, code, message, since });
-    if (!reported.warnedOf.has(code)) this.#output.warn(stallLine(content, stall));
+    if (!reported.warnedOf.has(code)) this.#output.warn(stallLine(content, stall, this.#isOfCommand));
     reported.warnedOf.add(code);
     this.#reported.set(sha1, reported);
   }

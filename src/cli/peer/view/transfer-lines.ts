@@ -105,7 +105,8 @@ function transferText(transfer: Transfer, layout: Layout): string {
   const peers = details.has('peers') && `${peerCount(transfer.peers)}${seeds}`;
   const speed = details.has('speed') && rate(state === 'seeding' ? upSpeed : downSpeed);
   if (state === 'paused') return reason === undefined ? 'paused' : `paused: ${reason}`;
-  if (transfer.stall) return `waiting${total > 0 ? ` at ${percent(done / total)}` : ''}: ${transfer.stall.message}`;
+  if (transfer.stall)
+    return `waiting${total > 0 && state !== 'seeding' ? ` at ${percent(done / total)}` : ''}: ${transfer.stall.message}`;
   if (state === 'metadata') return 'looking for peers';
   if (state === 'seeding') return joined(stateWord(transfer), speed, peers, `${formatBytes(sent)} sent`);
   if (state === 'hashing' && total === 0) return scanText(transfer);

@@ -33,7 +33,7 @@ export interface HashingRow {
 }
 
 export class TransferView {
-  readonly stalls = new StallNews(this);
+  readonly stalls = new StallNews(this, true);
   readonly #json: boolean;
   readonly #to: NodeJS.WriteStream;
   readonly #terminal: ReturnType<typeof watchedTerminal>;

@@ -12,7 +12,7 @@ export interface MemberSources {
 
 /** One member's part in a swarm. */
 export interface Searcher {
-  readonly members: Pick<Members<MemberMessage>, 'infoHash' | 'count' | 'add'>;
+  readonly members: Pick<Members<MemberMessage>, 'infoHash' | 'count' | 'add' | 'moved'>;
   /** Whether the others look for this member. It then answers them first. */
   readonly isPublisher: boolean;
   /** Whether it is such a member, or is in touch with one. */
@@ -27,10 +27,15 @@ export class MemberSearch {
   readonly #nearby: Announcing | undefined;
   #inCluster: Announcing | undefined;
   #isLeecher: boolean;
+  readonly #members: Searcher['members'];
+  /** `Audience.reach` at the last look. */
+  #reach: string | undefined;
 
   /** Begins with the local network. */
   constructor(swarm: Searcher, { peerId, port, audience }: SwarmHost, sources: MemberSources, isLeecher: boolean) {
     const { members } = swarm;
+    this.#members = members;
+    this.#reach = audience?.()?.reach;
     this.#isLeecher = isLeecher;
     this.#cluster = sources.cluster;
     const progress = () => ({ uploaded: 0, downloaded: 0, left: Number(this.#isLeecher) });
@@ -80,8 +85,12 @@ export class MemberSearch {
     for (const each of [this.#nearby, this.#inCluster]) each?.changed();
   }
 
-  /** See `Announcing.widened`. */
-  widened(): void {
+  /** Meets the members anew if the swarm's audience has come to include other networks. */
+  followAudience(): void {
+    const reach = this.#announced.audience?.reach;
+    if (reach === this.#reach) return;
+    this.#reach = reach;
+    this.#members.moved();
     this.#nearby?.widened?.();
     this.#inCluster?.changed();
   }

@@ -33,9 +33,9 @@ export interface SwarmHost {
   /** Opens the firewall of this machine. */
   readonly admit?: (endpoint: PeerEndpoint) => void;
   /** Returns the networks in which a swarm may be met. Default: all. */
-  readonly audience?: () => Audience | undefined;
-  /** Returns false for an address that it must not connect to. */
-  readonly mayDial?: (host: string) => boolean;
+  readonly audience?: (() => Audience | undefined) | undefined;
+  /** See `PeerSources`. */
+  readonly isTrackerNamed?: boolean | undefined;
   /** Limits the connections that others have opened. */
   readonly incoming: SilentConnections<Closable>;
 }
@@ -118,6 +118,11 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
     this.connect(WANTED_NEIGHBOURS - this.all.size - this.#connecting);
   }
 
+  /** See `PeerContent.allowsLink`. */
+  allowsLink(host: string, isIncoming: boolean): boolean {
+    return this.#host.isTrackerNamed || (this.#host.audience?.()?.allowsLink(host, isIncoming) ?? true);
+  }
+
   /** Takes over a link that another member has opened. */
   accept(link: PeerLink): PeerLinkEvents {
     const member = new MemberLink(link, this);
@@ -131,7 +136,7 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
   /** Connects to at most this many more candidates, the untried ones first. */
   connect(count: number): void {
     const nowMs = this.clock.now();
-    const isFree = (each: PeerEndpoint) => !this.#isConnectedTo(each) && (this.#host.mayDial?.(each.host) ?? true);
+    const isFree = (each: PeerEndpoint) => !this.#isConnectedTo(each) && this.allowsLink(each.host, false);
     const isUntried = (each: PeerEndpoint) => this.#untried.has(formatEndpoint(each)) && isFree(each);
     for (let left = count; left > 0 && this.#connecting < MAX_CONNECTING && !this.#scope.isClosed; left--) {
       const untried = this.#candidates.next(nowMs, isUntried);

@@ -48,7 +48,7 @@ const MAX_JOINED_FOR_OTHERS = 200;
 const OBSERVED_AT_ONCE = 64;
 
 export interface VersionNetworkOptions
-  extends Omit<SwarmHost, 'incoming' | 'admit' | 'audience' | 'mayDial'>,
+  extends Omit<SwarmHost, 'incoming' | 'admit' | 'audience' | 'isTrackerNamed'>,
     MemberSources {
   readonly scope: Scope;
   /** Tells this peer from others on the same machine, and is the same in its next run. */
@@ -113,8 +113,6 @@ interface Joined {
   usedMs: number;
   /** That of its last publisher or follower here, which still counts while the swarm lingers. */
   audience: AudienceOf | undefined;
-  /** `Audience.reach` when the swarm last looked for members. */
-  reach: string | undefined;
 }
 
 /**
@@ -299,9 +297,8 @@ export class VersionNetwork {
 
   /** Returns what takes over an incoming link; undefined if this peer has nothing to do with that swarm. */
   accept(infoHash: Uint8Array, link: PeerLink): PeerLinkEvents | undefined {
-    const joined = this.#joinAsPublisher(formatInfoHash(infoHash));
-    const isAllowed = joined && this.#allowsLink(joined, link.remote.host, true);
-    return isAllowed ? joined.swarm.members.accept(link) : undefined;
+    const members = this.#joinAsPublisher(formatInfoHash(infoHash))?.swarm.members;
+    return members?.allowsLink(link.remote.host, true) ? members.accept(link) : undefined;
   }
 
   /** Returns the info-hash of a swarm of this peer, given its `hiddenInfoHash`. */
@@ -321,13 +318,7 @@ export class VersionNetwork {
 
   /** Call this when the networks of the machine or of an item have changed. */
   audiencesChanged(): void {
-    for (const joined of this.#joined.values()) {
-      const reach = joined.audience?.()?.reach;
-      if (reach === joined.reach) continue;
-      joined.reach = reach;
-      joined.search.widened();
-      joined.swarm.members.moved();
-    }
+    for (const { search } of this.#joined.values()) search.followAudience();
   }
 
   /** Can be called twice. */
@@ -392,12 +383,8 @@ export class VersionNetwork {
         this.#machinesChanged.emit(known.key);
       },
     };
-    const limits = { audience, reach: audience?.()?.reach };
-    const host = {
-      ...this.#host,
-      audience: () => limits.audience?.(),
-      mayDial: (address: string) => this.#allowsLink(limits, address, false),
-    };
+    const limits = { audience };
+    const host = { ...this.#host, audience: () => limits.audience?.(), isTrackerNamed: this.#options.cluster?.isNamed };
     const swarm = new KeySwarm(parseInfoHash(id), known, host, events, this.#scope);
     const search = new MemberSearch(swarm, host, this.#options, isFollower);
     const usedMs = this.#scope.clock.now();
@@ -406,10 +393,6 @@ export class VersionNetwork {
     swarm.setPublisher(!isFollower);
     this.#timer ??= this.#scope.every(TICK_MS, () => this.#tick(this.#scope.clock.now())).unref();
     return joined;
-  }
-
-  #allowsLink({ audience }: Pick<Joined, 'audience'>, host: string, isIncoming: boolean): boolean {
-    return this.#options.cluster?.isNamed === true || (audience?.()?.allowsLink(host, isIncoming) ?? true);
   }
 
   #swarmOf(id: string) {

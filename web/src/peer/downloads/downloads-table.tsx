@@ -208,7 +208,7 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
             label={`Choose the files of ${called}`}
             onClick={() => navigate(`/downloads/${view.id}`)}
           />
-        ) : isPaused ? (
+        ) : isPaused || view.stall?.code === 'OTHER_NETWORK' ? (
           <IconButton
             icon="play"
             label={`Resume ${called}`}

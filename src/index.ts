@@ -17,9 +17,9 @@ export interface PeerOptions {
   readonly tracker?: Address | undefined;
   /** The multicast group in which to look for the cluster, and for other machines. Default: 239.255.77.69:6969. */
   readonly group?: Address | undefined;
-  /** Addresses of the network interfaces on which to look. Default: all. */
+  /** The only addresses on which to look, and from which traffic leaves. Default: all. */
   readonly interfaces?: readonly string[] | undefined;
-  /** The IP address to listen on for other peers. Default: all addresses of this machine. */
+  /** The only IP address to listen on and to send from. Default: all addresses of this machine. */
   readonly host?: string | undefined;
   /** The port for other peers. Default: a free one. */
   readonly port?: number | undefined;

@@ -3,6 +3,7 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
+import { proxyVariablesOf } from '../../../net/http/proxy.ts';
 import type { NameRequest } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
 import { ContentEvents } from '../../../peer/control/content-events.ts';
@@ -178,6 +179,7 @@ export class ConnectedPeer implements PeerControl {
       sha256: sha256 !== undefined && isDigestPath(sha256) ? resolve(sha256) : sha256,
       headers: options.headers,
       share: options.share,
+      proxies: isWebUrl(text) ? proxyVariablesOf(process.env) : undefined,
     };
     const path = options.isStrict ? '/contents?strict=true' : '/contents';
     const {

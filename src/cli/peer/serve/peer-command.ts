@@ -35,7 +35,7 @@ import { stopSignal } from '../../stop-signal.ts';
 import { openLog } from '../../terminal/log.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
 import { returnFreedMemory } from '../freed-memory.ts';
-import { LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
+import { LINK_PORT, linkHost, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
 import { notedSettings, type PeerSettings, peerSettings } from '../peer-settings.ts';
 import { describePeer, identityLines } from '../running/peer-description.ts';
 import { secretPaths } from '../secret-paths.ts';
@@ -186,7 +186,7 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
   const { downloads, uploads } = service.status;
   const token = newToken();
   const asked = Promise.withResolvers<void>();
-  const links = { host: options.host, port: options.linkPort, file: join(data, 'links.json') };
+  const links = { host: linkHost(options), port: options.linkPort, file: join(data, 'links.json') };
   const listen = (port: number): Promise<PeerApi> =>
     startPeerApi(peer, service, { port, token, allowHosts, remote, links, logger, onStop: asked.resolve }).catch(
       (cause) => {

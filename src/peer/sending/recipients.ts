@@ -68,6 +68,8 @@ export interface RecipientsOptions {
   readonly isForOneClass?: boolean;
   /** Returns whether a machine that these targets include may get a line. By default, all may. */
   readonly isWelcome?: (machine: Likeness, targets: readonly string[]) => boolean;
+  /** Returns whether a target may mean a machine at this address, whose network may be the wrong one. Default: true. */
+  readonly isInNetwork?: (host: string, target: string) => boolean;
 }
 
 type Search = Pick<MachineSearch, 'table' | 'isComplete' | 'slownessMs' | 'isOwn'>;
@@ -223,7 +225,7 @@ export class Recipients {
     const table = this.#run?.search.table;
     if (!table) return [];
     return this.to.filter(
-      (target) => this.#pins.includes(table, machine, target) && !this.#oneLogin?.bars(table, machine, target),
+      (target) => this.#pins.includes(table, machine, target) && this.#mayMean(table, machine, target),
     );
   }
 
@@ -263,6 +265,12 @@ export class Recipients {
     this.#reviewAbsent();
   }
 
+  /** Call this when `isInNetwork` may have other answers. */
+  meetAgain(): void {
+    const table = this.#run?.search.table;
+    if (table) this.#meet(table, table.present);
+  }
+
   /** Keeps only the final outcomes, because the rest would grow stale. */
   endRun(): void {
     this.#reviewAbsent();
@@ -279,7 +287,7 @@ export class Recipients {
     const claimed = [report.calledAs, ...report.alsoCalled].flatMap((each) => this.#bySent.get(each) ?? []);
     // A machine answers to any address that is sent to it.
     const own = claimed.filter((target) => !isAddress(target) || this.#pins.includes(table, machine, target));
-    const targets = own.filter((target) => !this.#oneLogin?.bars(table, machine, target));
+    const targets = own.filter((target) => this.#mayMean(table, machine, target));
     const line = this.#admits(machine, targets) ? this.#lineFor(table, machine, targets) : undefined;
     if (!line) return undefined;
     if (!line.last) this.#oneLogin?.use(machine, targets);
@@ -315,7 +323,17 @@ export class Recipients {
     return !(outcome.state === 'done' ? this.#isDoneFinal : this.isStored);
   }
 
-  #meet(table: MachineTable, machines: readonly KnownMachine[]): void {
+  #mayMean(table: MachineTable, machine: KnownMachine, target: string): boolean {
+    return this.#isInNetwork(machine, target) && !this.#oneLogin?.bars(table, machine, target);
+  }
+
+  #isInNetwork({ host }: KnownMachine, target: string): boolean {
+    return this.#options.isInNetwork?.(host, target) ?? true;
+  }
+
+  #meet(table: MachineTable, present: readonly KnownMachine[]): void {
+    // A stranger who has a typed address in another network must not be pinned to it.
+    const machines = present.filter((machine) => this.to.some((target) => this.#isInNetwork(machine, target)));
     for (const machine of machines) this.#pins.pinPresent(table, machine);
     for (const machine of machines) this.#oneLogin?.check(table, machine, (each) => this.targetsOf(each));
     const met = machines.map((machine) => ({ machine, targets: this.targetsOf(machine) }));

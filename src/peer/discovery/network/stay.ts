@@ -2,7 +2,7 @@
 //
 // A network with a router is known by the router's hardware address and its IPv4 subnet. Homes and hotels use the same
 // subnets, and redundant routers use the same hardware addresses, but hardly both. A network without a router, or whose
-// router does not answer, is known by the card's name and its subnets.
+// router does not answer, is known by its subnet; without one, or on a virtual card, also by the card's name.
 
 import { hash } from 'node:crypto';
 import type { NetworkInterfaceInfo } from 'node:os';
@@ -92,7 +92,8 @@ export class Stay {
     const known = this.#router;
     // Providers change the prefixes of IPv6.
     const isUnique = known && familyOf(known.host) === 6 && !SHARED_MAC.test(known.mac!);
-    const signs = known ? [known.mac, isUnique ? '' : subnet] : [name, router?.host, subnet];
+    const place = subnet && this.isPhysical ? subnet : `${name} ${subnet}`;
+    const signs = known ? [known.mac, isUnique ? '' : subnet] : [router?.host, place];
     const network = hash('sha256', signs.join(' ')).slice(0, NETWORK_DIGITS);
     const needsTime = !known && this.isPhysical && (router !== undefined || !isAtStart);
     if (network !== this.network) this.#settlesAtMs = needsTime ? nowMs + SETTLE_MS : nowMs;

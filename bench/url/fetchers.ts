@@ -35,7 +35,7 @@ export function swarmkeeper(launcher: string): Fetcher {
     const seconds = stopwatch();
     const get = site.room.start(machine, [
       ...['env', `NODE_EXTRA_CA_CERTS=${site.certFile}`],
-      ...[launcher, 'get', site.url, '--sha256', site.sha256, '--json'],
+      ...[launcher, 'get', site.url, '--sha256', site.sha256, '--share', '--json'],
       ...(stays ? [] : ['--no-seed']),
     ]);
     const done = get.printed(`${machine.name} has the file`, ({ event }) => event === 'done', deadlineMs).then(seconds);

@@ -60,6 +60,7 @@ test('one machine fetches a URL, another waits for it, and its page follows to t
   const [first, second] = await Promise.all([PeerDaemon.start(stage, 'first'), PeerDaemon.start(stage, 'second')]);
   const add = async (page: Page) => {
     await enterUrl(page, `${origin}/model.bin`);
+    await page.getByLabel('Share the file').check();
     await page.getByLabel('SHA-256').fill(SHA256);
     await page.keyboard.press('Enter');
   };
@@ -105,7 +106,7 @@ test('a file with credentials is saved beside one in its way, stays private, and
   const saved = stage.path('daemon-downloads/other.bin');
   await browser.visit(daemon.url, {}, async (page) => {
     await enterUrl(page, `${origin}/data.bin`);
-    await page.getByText('Headers and sharing').click();
+    await page.getByText('Headers', { exact: true }).click();
     await page.getByLabel('Request headers').fill('Authorization: Bearer secret');
     await page.getByLabel('Let me choose').check();
     await assertAccessibleIn(page, VIEWS);

@@ -43,9 +43,9 @@ describe('get URL', { concurrency: 2 }, () => {
     assert.equal(doneOf(await get(args).ended()).fetched, site.half);
     assertHas(site);
     assert.deepEqual(readdirSync(stage.path('out')), ['file.bin']);
-    const { stdout } = await get([site.url(), '--no-seed']).ended();
+    const { stdout } = await get([site.url(), '--share', '--no-seed']).ended();
     assert.match(stdout, /done: already complete/);
-    assert.ok(stdout.includes(`swarmkeeper get ${site.url()} --sha256 ${site.sha256}\n`), stdout);
+    assert.ok(stdout.includes(`swarmkeeper get ${site.url()} --sha256 ${site.sha256} --share\n`), stdout);
   });
 
   test('fetches several URLs at the same time, and one name only once', async (t) => {
@@ -61,25 +61,14 @@ describe('get URL', { concurrency: 2 }, () => {
     assertHas(site, 'c');
   });
 
-  test('continues HTTPS as HTTP only with a digest, and without credentials', async (t) => {
-    const { get, assertHas } = await openStage(t);
+  test('does not continue HTTPS as HTTP, not even with a digest', async (t) => {
+    const { get } = await openStage(t);
     const [secure, plain] = [await TestSite.start(t, { isSecure: true }), await TestSite.start(t)];
-    const headers = { location: plain.url().replace('//', `//ann:${SECRET}@`), 'set-cookie': `session=${SECRET}` };
-    secure.answer = (_request, response) => response.writeHead(302, headers).end();
-    const digest = ['--sha256', plain.sha256];
-    assertFails(await get([secure.url()]).ended(), /from HTTPS to HTTP.*give --sha256/);
-    assertFails(await get([secure.url(`file.bin?${SECRET}`), ...digest]).ended(), /HTTPS to HTTP.*query may be secret/);
-    assert.deepEqual(plain.requests, []);
-    const url = secure.url().replace('//', `//ann:${SECRET}@`);
-    assert.equal((await get([url, ...digest, '--header', `X-Key: ${SECRET}`]).ended()).code, 0);
-    assertHas(plain);
-    assert.deepEqual(Object.keys(plain.requests[0].headers).sort(), [
-      'accept',
-      'accept-encoding',
-      'connection',
-      'host',
-      'user-agent',
-    ]);
+    secure.answer = (_request, response) => response.writeHead(302, { location: plain.url(SECRET) }).end();
+    for (const digest of [[], ['--sha256', plain.sha256]]) {
+      assertFails(await get([secure.url(), ...digest]).ended(), /from HTTPS to HTTP.*get the file from http:/);
+    }
+    assert.equal(plain.connections, 0);
   });
 
   test('gives up after --timeout, and on a full disk', async (t) => {
@@ -125,7 +114,6 @@ describe('get URL', { concurrency: 2 }, () => {
     ];
     const ends = [await get(args).ended(), await get([...args, '--json']).ended()];
     assert.deepEqual([ends[0].code, ends[1].code], [0, 0], ends[0].stderr);
-    assert.match(ends[0].stdout, /is not shared, because/);
     assertHas(site);
     const { headers } = site.requests[0];
     assert.deepEqual([headers['x-key'], headers.cookie], [SECRET, SECRET]);
@@ -161,6 +149,18 @@ describe('get URL', { concurrency: 2 }, () => {
     assert.deepEqual(filesWithSecret(stage.path('data')), []);
     const removed = await run(['remove', 'file.bin', '--delete-files']).ended();
     assert.deepEqual([removed.code, readdirSync(stage.path('out'))], [0, []], removed.stderr);
+  });
+
+  test('gives its proxy to a background peer that runs already', async (t) => {
+    const { get, assertHas, stage } = await openStage(t);
+    const [near, proxy] = [await TestSite.start(t), await TestSite.start(t)];
+    assert.equal((await get([near.url('a'), '--background', '--json']).ended()).code, 0);
+    const variables = { HTTP_PROXY: proxy.url('').replace('//', `//ann:${SECRET}@`) };
+    assert.equal((await get([near.url('b'), '--background'], variables).ended()).code, 0);
+    await waitFor('the file', () => existsSync(stage.path('out/b')));
+    assertHas(proxy, 'b');
+    assert.equal(near.requests.length, 1);
+    await waitFor('the password to be erased', () => filesWithSecret(stage.path('data')).length === 0);
   });
 
   test('uses tinyproxy, with its password', { skip: missingPrograms('tinyproxy') }, async (t) => {

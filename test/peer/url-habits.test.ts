@@ -74,16 +74,13 @@ describe('get URL', { concurrency: 2 }, () => {
     assertFails(await get([`-HX-Key: ${SECRET}`, site.url()]).ended(), /unknown option '-H' .*--header/);
   });
 
-  test('says at the start that a download is not shared, but shares one with ?download=true', async (t) => {
+  test('exits without sharing, and stays only with --share', async (t) => {
     const { get } = await openStage(t);
-    const site = await TestSite.start(t, { stops: ['hold', 'hold'] });
-    const held = get([site.url(`a?key=${SECRET}`)]);
-    await held.until('the hint', () => held.stdout.includes('a is not shared, because'));
-    const background = await get([site.url(`b?key=${SECRET}`), '--background', '--json']).ended();
-    assert.match(background.stdout, /"event":"note".*is not shared/);
-    site.release();
-    // It exits without --no-seed, as it always has for a query.
-    assert.equal(doneOf(await get([site.url('c?download=true'), '--json']).ended()).isShared, true);
+    const site = await TestSite.start(t);
+    assert.equal(doneOf(await get([site.url('a'), '--sha256', site.sha256, '--json']).ended()).isShared, false);
+    const sharing = get([site.url(`b?key=${SECRET}`), '--share']);
+    await sharing.until('it stays', () => sharing.stdout.includes('Ctrl-C'));
+    assert.ok(sharing.stdout.includes(`add on the other machines: --sha256 ${site.sha256} --share`), sharing.stdout);
   });
 
   for (const [allowed, refusal] of [[1, 403], [3, 503], [99]]) {

@@ -10,6 +10,7 @@ import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { Room } from '../../src/peer/control/testing/room.ts';
 import { torrentNameOf } from '../../src/peer/urls/file-hashes.ts';
+import { swarmOf } from '../../src/peer/urls/meetings.ts';
 import type { Web } from '../../src/peer/urls/web.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
@@ -31,7 +32,7 @@ async function serve(t: TestContext) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${NAME}`;
-  return { file, release, args: [url, '--sha256', hash('sha256', file), '--no-local-discovery'] };
+  return { file, release, args: [url, '--sha256', hash('sha256', file), '--share', '--no-local-discovery'] };
 }
 
 test('with only a tracker, one command fetches, the others name it, and it stays until they are served', async (t) => {
@@ -62,7 +63,7 @@ test('a command that is alone does not stay', async (t) => {
   assert.ok(!get.jsonLines.some(({ event }) => event === 'serving'));
 });
 
-test('a tracker is told neither the URL nor the name of the file', async (t) => {
+test('nobody hears of the file without `share`, and never of its URL or name', async (t) => {
   const room = new Room(t);
   await using tracker = await startSwarmkeeper({ network: room.network });
   const file = randomBytes(SIZE);
@@ -78,11 +79,16 @@ test('a tracker is told neither the URL nor the name of the file', async (t) => 
   t.mock.method(UdpSocket.prototype, 'send', overhear(UdpSocket.prototype.send));
   t.mock.method(Socket.prototype, 'write', overhear(Socket.prototype.write));
   const peer = await room.open('ann', 'everything', { web });
-  await (await peer.get(`https://secret.example/${NAME}`, { sha256 })).completed();
+  const url = `https://secret.example/${NAME}`;
+  const traces = [torrentNameOf(sha256), Buffer.from(swarmOf(sha256), 'hex').toString('latin1')];
+  const sentTraces = () => traces.filter((trace) => sent.includes(trace));
+  await (await peer.get(url, { sha256 })).completed();
+  assert.deepEqual(sentTraces(), []);
+  await (await peer.get(url, { sha256, share: true })).completed();
   await waitFor('the tracker to list the torrent', async () =>
     (await new TrackerApi(tracker).contents()).some(({ name }) => name === torrentNameOf(sha256)),
   );
   await peer.close();
-  assert.ok(sent.includes(torrentNameOf(sha256)));
+  assert.deepEqual(sentTraces(), traces);
   assert.ok(!sent.includes('secret'));
 });

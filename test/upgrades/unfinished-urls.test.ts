@@ -57,6 +57,43 @@ for (const release of releasesFrom('0.5.0')) {
   });
 }
 
+test('what 0.8.0 shared from a URL unasked is whole, but is no longer served, and says why', async (t) => {
+  await using peers = await mixedPeers(t, releaseOf('0.8.0'));
+  const done = await TestSite.start(t);
+  const begun = await TestSite.start(t, { stops: ['hold'] });
+  const asked = await TestSite.start(t, { stops: ['hold'] });
+  const get = async (site: TestSite, folder: string, ...options: string[]) => {
+    const args = [site.url(), '--background', '-o', peers.stage.path(folder), ...options];
+    assert.equal((await peers.run('old', 'get', ...args).ended()).code, 0);
+  };
+  const old = await peers.peer('old');
+  await get(done, 'done');
+  const { sha1 } = await old.printed('the file', ({ event }) => event === 'arrived');
+  await get(begun, 'begun');
+  await get(asked, 'asked', '--header', 'X-Key: 1', '--share');
+  await halfIn(peers.stage.path('begun'), begun);
+  await halfIn(peers.stage.path('asked'), asked);
+  old.kill('SIGTERM');
+  await old.ended();
+
+  peers.upgrade();
+  await peers.peer('old');
+  const sharing = async () => {
+    const rows = (await peers.list('old')).filter(({ state }) => state === 'seeding');
+    return rows.map(({ web }) => `${web.isShared} ${/no longer shared.*--share/.test(web.notes)}`);
+  };
+  await waitFor('all files', async () => (await sharing()).length === 3);
+  assert.deepEqual((await sharing()).sort(), ['false true', 'false true', 'true false']);
+  assertResumed(peers.stage.path('begun'), begun);
+  const neighbour = (...options: string[]) =>
+    peers.run('new', 'get', String(sha1), '-o', peers.stage.path('copy'), '--no-seed', ...options).ended();
+  assert.equal((await neighbour('--timeout', '2s')).code, 1);
+
+  await get(done, 'done', '--share');
+  assert.ok(readFileSync(doneOf(await neighbour()).path).equals(done.bytes));
+  assert.deepEqual((await sharing()).sort(), ['false true', 'true false', 'true false']);
+});
+
 test('a link that waited for its metadata in 0.8.0 keeps its xs= and ws=', async (t) => {
   await using peers = await mixedPeers(t, releaseOf('0.8.0'));
   const content = testContent([{ path: [], length: 50_000 }], { pieceLength: 16_384 });

@@ -51,7 +51,7 @@ export class Site {
   async get(programs = this.programs): Promise<void> {
     const sha256 = hash('sha256', this.#file);
     await Promise.all(programs.map((program) => program.start()));
-    await Promise.all(programs.map((program) => program.call((peer) => peer.get(URL, { sha256 }))));
+    await Promise.all(programs.map((program) => program.call((peer) => peer.get(URL, { sha256, share: true }))));
   }
 
   /** Waits until a machine has done this share of a step. */

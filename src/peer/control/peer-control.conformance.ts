@@ -411,7 +411,7 @@ export function peerControlConformance(
       const site = await TestSite.start(t, { stops: ['hold'] });
       const events: PeerEvent[] = [];
       t.after(peer.on((event) => events.push(event)));
-      const download = await peer.get(site.url('model.bin'), { sha256: site.sha256 });
+      const download = await peer.get(site.url('model.bin'), { sha256: site.sha256, share: true });
       const id = download.sha1;
       await waitFor('half of it', async () => (await peer.status(id)).bytesDone === site.half);
       const { state, size, web } = await peer.status(id);
@@ -438,7 +438,7 @@ export function peerControlConformance(
       assert.ok(!existsSync(complete.path));
     });
 
-    test('keeps a file with credentials to itself, and refuses URLs with the same codes', async (t) => {
+    test('keeps a file to itself without `share`, and refuses URLs with the same codes', async (t) => {
       const site = await TestSite.start(t);
       const events: PeerEvent[] = [];
       t.after(peer.on((event) => events.push(event)));

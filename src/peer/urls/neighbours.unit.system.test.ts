@@ -38,9 +38,9 @@ class Site extends Room {
     return this.open(name, keeps, { web: this.web, localDiscovery: false });
   }
 
-  /** Downloads the URL, and checks that the server's file has the name. */
+  /** Downloads the URL, by default with `share`, and checks that the server's file has the name. */
   async get(peer: LocalPeer, options: LocalGetOptions = {}) {
-    const { path, web, sha1 } = await (await peer.get(URL, options)).completed();
+    const { path, web, sha1 } = await (await peer.get(URL, { share: true, ...options })).completed();
     assert.ok(readFileSync(path).equals(this.file));
     return { ...web!, path, sha1 };
   }
@@ -163,10 +163,10 @@ describe('an honest neighbour', { concurrency: true }, () => {
     assert.equal((await site.get(bob, { ...options, headers: CREDENTIALS })).fromServer, 0);
   });
 
-  it('offers nothing of a private file without --share', async (t) => {
+  it('offers nothing without --share', async (t) => {
     const site = new Site(t);
     const [ann, bob] = await Promise.all([site.machine('ann'), site.machine('bob')]);
-    assert.equal((await site.get(ann, { headers: CREDENTIALS })).isShared, false);
+    assert.equal((await site.get(ann, { share: undefined })).isShared, false);
     const { fromServer, sha1 } = await site.get(bob, { peers: at(ann) });
     assert.equal(fromServer, SIZE);
     assert.ok(!ann.has(sha1));
@@ -186,12 +186,16 @@ describe("with the user's digest", { concurrency: true }, () => {
     });
   }
 
-  it('a private request asks no neighbour', async (t) => {
+  it('no neighbour is asked without --share', async (t) => {
     const site = new Site(t);
     const [ann, bob] = await Promise.all([site.machine('ann'), site.machine('bob')]);
     await site.get(ann);
-    const { fromServer, isShared } = await site.get(bob, { sha256: site.sha256, headers: CREDENTIALS, peers: at(ann) });
-    assert.deepEqual([fromServer, isShared], [SIZE, false]);
+    const { fromServer, isShared, notes } = await site.get(bob, {
+      sha256: site.sha256,
+      share: undefined,
+      peers: at(ann),
+    });
+    assert.deepEqual([fromServer, isShared, notes], [SIZE, false, ['other peers are asked only with --share']]);
   });
 
   for (const keeps of ['downloads', 'everything'] as const) {
@@ -224,19 +228,21 @@ describe("with the user's digest", { concurrency: true }, () => {
     const { sha256 } = site;
     site.file = randomBytes(SIZE);
     const next = 'https://example.org/next.bin';
-    await assert.rejects((await bob.get(next, { sha256 })).completed(), { message: /was discarded/ });
+    await assert.rejects((await bob.get(next, { sha256, share: true })).completed(), { message: /was discarded/ });
     site.isDown = true;
-    const { path } = await (await bob.get(next, { sha256, peers: at(ann) })).completed();
-    const own = await (await ann.get(next, { sha256 })).completed();
+    const { path } = await (await bob.get(next, { sha256, share: true, peers: at(ann) })).completed();
+    const own = await (await ann.get(next, { sha256, share: true })).completed();
     for (const each of [path, own.path]) assert.equal(hash('sha256', readFileSync(each)), sha256);
   });
 
   it('a private file does not become a shared one', async (t) => {
     const site = new Site(t);
     const ann = await site.machine('ann');
-    await site.get(ann, { headers: CREDENTIALS });
+    await site.get(ann, { share: undefined });
     site.isDown = true;
-    await assert.rejects(ann.get(URL, { sha256: site.sha256, folder: site.path('public') }), { code: 'CANNOT_FETCH' });
+    await assert.rejects(ann.get(URL, { sha256: site.sha256, share: true, folder: site.path('public') }), {
+      code: 'CANNOT_FETCH',
+    });
     assert.equal(ann.contents.length, 1);
   });
 });

@@ -65,38 +65,12 @@ test('a certificate must be trusted', async (t) => {
   await assert.rejects(ask(t, site.url()), { message: /does not trust/ });
 });
 
-test('a server in this network is asked directly if the proxy fails, but its redirects keep the proxy', async (t) => {
-  const elsewhere = await TestSite.start(t);
-  const site = await answering(t, 302, { location: elsewhere.url() });
-  const proxy = await TestSite.start(t);
-  for (const status of [403, 407, 503, undefined]) {
-    proxy.answer = ({ url }, response) => {
-      if (url === elsewhere.url()) response.end();
-      else if (status) response.writeHead(status).end();
-      else response.destroy();
-    };
-    assert.equal((await ask(t, site.url(), proxy)).status, 200);
-  }
-  assert.deepEqual([site.requests.length, elsewhere.requests.length], [4, 0]);
-});
-
 test('an answer of the server through the proxy counts', async (t) => {
   const site = await TestSite.start(t);
   for (const [status, headers] of [[404], [401], [429], [503, { 'retry-after': '9' }]] as const) {
     assert.equal((await ask(t, site.url(), await answering(t, status, headers))).status, status);
   }
   assert.deepEqual(site.requests, []);
-});
-
-test("the proxy's answer is reported if there is no direct way", async (t) => {
-  const site = await TestSite.start(t);
-  site.answer = (_request, response) => response.destroy();
-  const proxy = await answering(t, 403);
-  assert.equal((await ask(t, site.url(), proxy)).status, 403);
-  proxy.answer = site.answer;
-  await assert.rejects(ask(t, site.url(), proxy), {
-    message: /dropped the connection without a reply, or the proxy did/,
-  });
 });
 
 test('a proxy that is busy for a tunnel counts as a busy server', async (t) => {

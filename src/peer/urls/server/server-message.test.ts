@@ -66,7 +66,7 @@ test('a message is never saved under the name of a torrent', async (t) => {
   assert.deepEqual(user.names, []);
 });
 
-test('a short text that may be a message does not replace a longer file', async (t) => {
+test('a short text that may be a message does not replace a file of any size', async (t) => {
   const site = await TestSite.start(t);
   const user = await UrlUser.open(t);
   const path = user.path('table.csv');
@@ -74,19 +74,20 @@ test('a short text that may be a message does not replace a longer file', async 
     Object.assign(site, { bytes: Buffer.from(body), headers });
     return user.get(site.url('table.csv'), { overwrite: true });
   };
-  const rows = 'a,b\n'.repeat(200);
-  writeFileSync(path, rows);
-  for (const headers of [
-    {},
-    { 'content-type': 'text/plain' },
-    { 'content-type': 'application/octet-stream' },
-    TAGGED_JSON,
-  ]) {
-    await assert.rejects(replaceBy('Invalid passkey', headers), { message: /"Invalid passkey"; your file is kept/ });
-    assert.equal(readFileSync(path, 'utf8'), rows);
+  for (const rows of ['a', 'a,b\n'.repeat(200)]) {
+    writeFileSync(path, rows);
+    for (const headers of [
+      {},
+      { 'content-type': 'text/plain' },
+      { 'content-type': 'application/octet-stream' },
+      TAGGED_JSON,
+    ]) {
+      await assert.rejects(replaceBy('Invalid passkey', headers), { message: /"Invalid passkey"; your file is kept/ });
+      assert.equal(readFileSync(path, 'utf8'), rows);
+    }
   }
   await replaceBy('a,b', { 'content-type': 'text/csv' });
-  await replaceBy('c,d', { 'content-type': 'text/plain' });
+  await replaceBy('c,d', { 'content-type': 'text/plain', etag: '"2"' });
   assert.equal(readFileSync(path, 'utf8'), 'c,d');
 });
 

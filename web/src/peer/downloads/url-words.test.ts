@@ -19,12 +19,12 @@ test('a computed digest is not presented as a check', () => {
 });
 
 test('other machines get a command only if they lack the digest and the file is shared', () => {
-  assert.equal(commandForOthers(web({})), 'swarmkeeper get https://example.org/a.bin --sha256 9f');
+  assert.equal(commandForOthers(web({})), 'swarmkeeper get https://example.org/a.bin --sha256 9f --share');
   assert.equal(commandForOthers(web({ digestFrom: 'user' })), undefined);
   assert.equal(commandForOthers(web({ isShared: false })), undefined);
 });
 
 test('a shell takes the URL in the command as one word', () => {
   const url = "https://example.org/it's;$(a)";
-  assert.equal(commandForOthers(web({ url })), "swarmkeeper get 'https://example.org/it%27s;$(a)' --sha256 9f");
+  assert.equal(commandForOthers(web({ url })), "swarmkeeper get 'https://example.org/it%27s;$(a)' --sha256 9f --share");
 });

@@ -67,6 +67,16 @@ test('a service gets absolute paths', async () => {
   process.chdir('/');
 });
 
+test('a service gets the proxy variables, but no password', async (t) => {
+  t.mock.property(process, 'env', {
+    PATH: process.env.PATH,
+    HTTPS_PROXY: 'http://a\\b:p@ss@proxy:3128',
+    no_proxy: 'lab',
+  });
+  const { environment } = await planService({ account: undefined });
+  assert.deepEqual([environment.https_proxy, environment.no_proxy], ['http://proxy:3128', 'lab']);
+});
+
 test('a service that could not work is refused', async (t) => {
   const file = join(temporaryFolder(), 'file');
   writeFileSync(file, '[peer]\nnonsense = 1\n');

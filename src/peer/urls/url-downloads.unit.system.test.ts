@@ -103,11 +103,11 @@ describe("the user's file", () => {
   });
 
   test('counts as the download if it has the digest, but is never deleted', async (t) => {
-    for (const query of ['', '?private']) {
+    for (const share of [true, false]) {
       const site = await TestSite.start(t);
       const user = await UrlUser.open(t, 'everything');
       writeFileSync(user.path('file.bin'), site.bytes);
-      const { sha1, downloaded } = await user.get(site.url() + query, { sha256: site.sha256 });
+      const { sha1, downloaded } = await user.get(site.url(), { share, sha256: site.sha256 });
       assert.equal(downloaded, 0);
       await user.peer.remove(sha1, { deleteFiles: true });
       user.assertHas(site);
@@ -117,19 +117,19 @@ describe("the user's file", () => {
 
 for (const keeps of ['downloads', 'everything'] as const) {
   test(`a peer that keeps ${keeps} fetches a file once, until the server has a newer one`, async (t) => {
-    for (const query of ['', '?private']) {
+    for (const share of [true, false]) {
       const site = await TestSite.start(t);
       const user = await UrlUser.open(t, keeps);
-      const url = site.url() + query;
-      await user.get(url);
+      const url = site.url();
+      await user.get(url, { share });
       for (const sha256 of [undefined, site.sha256, undefined]) {
         await user.restart();
-        const { downloaded, web } = await user.get(url, { sha256 });
-        assert.deepEqual([downloaded, web?.isShared], [0, query === '']);
+        const { downloaded, web } = await user.get(url, { sha256, share });
+        assert.deepEqual([downloaded, web?.isShared], [0, share]);
       }
       site.change();
-      assert.equal((await user.failure(url)).reasonCode, 'FILE_EXISTS');
-      const { sha1 } = await user.get(url, { overwrite: true });
+      assert.equal((await user.failure(url, { share })).reasonCode, 'FILE_EXISTS');
+      const { sha1 } = await user.get(url, { share, overwrite: true });
       user.assertHas(site);
       assert.deepEqual(
         user.peer.contents.map((each) => each.sha1),

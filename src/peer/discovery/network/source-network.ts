@@ -1,4 +1,5 @@
 import { familyOf, isLoopback, isWildcard } from '../../../net/address.ts';
+import { joinAndSendFrom } from '../../../net/discovery/ipv6-group-sender.ts';
 import { localAddressFor, NoSourceError } from '../../../net/source-addresses.ts';
 import { openSourcePort } from '../../../net/source-port.ts';
 import { SocketError } from '../../../net/udp/udp-socket.ts';
@@ -18,7 +19,10 @@ export function networkFrom(sources: readonly string[], scope: Scope): MachineNe
       return await (isWildcard(host) ? openOnSources(options, sources, scope) : openRequestSocket(options));
     },
     async openMulticastSocket(options) {
-      if (typeof options.host === 'string') requireIpv4(options.host, options.group);
+      const { group } = options;
+      const host = typeof options.host === 'string' ? options.host : options.host();
+      if (familyOf(group) === 6) return await joinAndSendFrom(host, options);
+      requireIpv4(host, group);
       return await SYSTEM_NETWORK.openMulticastSocket(options);
     },
   };
@@ -26,7 +30,7 @@ export function networkFrom(sources: readonly string[], scope: Scope): MachineNe
 
 /** For an IPv4 group, a socket would take the IPv4 address of the same interface. */
 function requireIpv4(host: string, group: string): void {
-  if (familyOf(group) !== 4 || familyOf(host) === 4 || isLoopback(host)) return;
+  if (familyOf(host) === 4 || isLoopback(host)) return;
   throw new SocketError('EINVAL', `cannot join ${group} on ${host}: that is no IPv4 address`);
 }
 

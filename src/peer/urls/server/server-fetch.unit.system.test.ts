@@ -16,14 +16,14 @@ describe('a whole download', () => {
     const { web } = await user.get(site.url(), { sha256: site.sha256 });
     user.assertHas(site);
     assert.deepEqual([site.requests[0].method, site.askedRanges], ['GET', [undefined]]);
-    assert.deepEqual([web?.digestFrom, web?.fromServer, web?.isShared], ['user', site.bytes.length, true]);
+    assert.deepEqual([web?.digestFrom, web?.fromServer, web?.isShared], ['user', site.bytes.length, false]);
   });
 
   test('needs no length', async (t) => {
     for (const hasDigest of [false, true]) {
       const site = await TestSite.start(t, { hasLength: false });
       const user = await UrlUser.open(t);
-      const { web, size } = await user.get(site.url(), { sha256: hasDigest ? site.sha256 : undefined });
+      const { web, size } = await user.get(site.url(), { sha256: hasDigest ? site.sha256 : undefined, share: true });
       user.assertHas(site);
       assert.deepEqual([size, web?.sha256, web?.isShared], [site.bytes.length, site.sha256, true]);
     }
@@ -168,7 +168,7 @@ describe('an interrupted download', () => {
       else response.writeHead(403).end();
     };
     const user = await UrlUser.open(t);
-    const download = await user.getHalf(site);
+    const download = await user.getHalf(site, { share: true });
     signature++;
     site.cutHeld();
     const { downloaded, web } = await download.completed();

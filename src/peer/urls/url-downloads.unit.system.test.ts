@@ -239,18 +239,18 @@ describe('the background peer', () => {
     assert.deepEqual([user.names, user.peer.contents], [[], []]);
   });
 
-  for (const [kind, query] of [
-    ['shared', ''],
-    ['private', '?private'],
+  for (const [kind, share] of [
+    ['shared', true],
+    ['private', false],
   ]) {
     test(`fetches a ${kind} file that was moved only when it is asked again`, async (t) => {
       const site = await TestSite.start(t);
       const user = await UrlUser.open(t, 'everything');
-      await user.get(site.url() + query);
+      await user.get(site.url(), { share });
       renameSync(user.path('file.bin'), user.room.path('moved'));
       await user.restart();
       assert.deepEqual([user.names, site.requests.length], [[], 1]);
-      await user.get(site.url() + query);
+      await user.get(site.url(), { share });
       user.assertHas(site);
       assert.equal(user.peer.contents.length, 1);
     });
@@ -258,10 +258,10 @@ describe('the background peer', () => {
     test(`neither replaces nor deletes a ${kind} file that was edited`, async (t) => {
       const site = await TestSite.start(t);
       const user = await UrlUser.open(t, 'everything');
-      await user.get(site.url() + query);
+      await user.get(site.url(), { share });
       writeFileSync(user.path('file.bin'), 'edited', { flag: 'r+' });
       await user.restart();
-      assert.equal((await user.failure(site.url() + query)).reasonCode, 'FILE_EXISTS');
+      assert.equal((await user.failure(site.url(), { share })).reasonCode, 'FILE_EXISTS');
       for (const { sha1 } of user.peer.contents) await user.peer.remove(sha1, { deleteFiles: true });
       assert.match(textOf(user), /^edited/);
     });

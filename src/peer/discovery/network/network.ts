@@ -17,10 +17,10 @@ import { chosenSources, LOOPBACK } from '../../../net/source-addresses.ts';
 import { type Closable, SocketSet } from '../../../net/udp/socket-set.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { networkFrom } from './bound-network.ts';
 import type { MachineNetwork } from './machine-network.ts';
 import { SYSTEM_NETWORK } from './machine-network.ts';
 import { ANY_HOST, type OnDatagram, type RequestSocket } from './request-socket.ts';
-import { networkFrom } from './source-network.ts';
 
 const DOMAIN = '_swarmkeeper-peer._udp.local';
 /**

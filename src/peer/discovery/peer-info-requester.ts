@@ -272,10 +272,10 @@ export class PeerInfoRequester {
         const { clock } = this.#scope;
         const answer = await account.announce(UNLIMITED, signal).catch((error: Error) => {
           result = { unixMs: clock.unixMs(), failure: error.message };
-          // That is no problem of the tracker, and the content announces again when its audience changes.
+          // That is no problem of the tracker, and the content announces again when its audience changes or is settled.
           if (codeOf(error) !== 'OTHER_NETWORK') throw error;
         });
-        if (!answer) return NOT_ASKED;
+        if (!answer) return { ...NOT_ASKED, intervalSeconds: content.audience?.isSettled ? 0 : 1 };
         result = resultOf(answer, clock.unixMs());
         if (tracker) {
           const { host } = tracker;
@@ -314,8 +314,7 @@ export class PeerInfoRequester {
 /** Loaded on first use, because it takes a while and announces do not need it. */
 const clusterApi = () => import('./cluster/cluster-api.ts');
 
-const NOT_ASKED: AnnounceAnswer = {
-  intervalSeconds: 0,
+const NOT_ASKED = {
   minIntervalSeconds: undefined,
   peers: [],
   seeders: undefined,

@@ -54,7 +54,7 @@ export class Audience {
   get isAway(): boolean {
     const { around, allowed } = this.#state;
     const physical = around.used.filter(({ isPhysical }) => isPhysical);
-    return physical.length > 0 && physical.every((stay) => stay.isCertain && !allowed.includes(stay));
+    return physical.length > 0 && physical.every((stay) => stay.isSettled && !allowed.includes(stay));
   }
 
   /** True if every network of the machine is allowed, so that a question to all of them reveals nothing. */
@@ -65,7 +65,7 @@ export class Audience {
 
   /** False while a network is being recognized. */
   get isSettled(): boolean {
-    return this.#now().used.every(({ isCertain }) => isCertain);
+    return this.#now().used.every(({ isSettled }) => isSettled);
   }
 
   /** When the machine's networks last changed, Unix time in milliseconds. */
@@ -111,10 +111,15 @@ export class Audience {
     const around = this.#now();
     if (this.#last?.around === around) return this.#last;
     const parts = new Set(this.ids.flatMap((id) => id.split('.')));
-    const allowed = around.stays.filter(
+    const named = around.stays.filter(
       ({ id, network, isCertain }) => parts.has(id) || (isCertain && parts.has(network)),
     );
-    this.#last = { around, allowed, key: allowed.map(({ id }) => id).join() };
+    // A doubt ends within a moment, and then nothing needs to be announced again.
+    this.#last = {
+      around,
+      allowed: named.filter(({ isDoubted }) => !isDoubted),
+      key: named.map(({ id }) => id).join(),
+    };
     return this.#last;
   }
 }

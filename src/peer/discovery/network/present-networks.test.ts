@@ -100,10 +100,21 @@ test('a router that is not known yet allows nothing, and is asked until it answe
   assert.deepEqual(offered(item), EVERYWHERE);
 });
 
-test('a router that the neighbour table forgets holds nothing', async (t) => {
+test('a router that the neighbour table forgets is asked at once, and its answer changes nothing else', async (t) => {
+  const { here, set, asked } = laptop(t, { wlan0: OFFICE });
+  const item = here();
+  const { reach } = item;
+  await set({ wlan0: UNKNOWN });
+  assert.deepEqual([...offered(item), item.isAway, item.reach], [...NOWHERE, false, reach]);
+  assert.deepEqual(asked, [OFFICE.router.host]);
+  await set({ wlan0: OFFICE });
+  assert.deepEqual([...offered(item), item.reach], [...EVERYWHERE, reach]);
+});
+
+test('a VPN that takes the default route holds nothing', async (t) => {
   const { here, set, clock } = laptop(t, { wlan0: OFFICE });
   const item = here();
-  await set({ wlan0: UNKNOWN });
+  await set({ wlan0: NO_ROUTER, tun0: { address: '10.8.0.2' } });
   await clock.advance(60_000);
   assert.deepEqual(offered(item), EVERYWHERE);
 });

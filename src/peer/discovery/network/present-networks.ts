@@ -92,7 +92,7 @@ export class PresentNetworks {
         linkChanges: this.#routers?.linkChanges(card.name) ?? '',
       };
       const former = this.#surroundings.stays.find((stay) => stay.card.name === card.name);
-      const stay = !hasSlept && former?.continuesWith(facts) ? former : new Stay(facts, unixMs);
+      const stay = !hasSlept && former?.continuesWith(facts, clock.now()) ? former : new Stay(facts, unixMs);
       stay.update(facts, clock.now(), isAtStart);
       return stay;
     });
@@ -105,23 +105,24 @@ export class PresentNetworks {
     const loopbackCards = cards.filter((card) => !outer.includes(card)).map(({ name }) => name);
     this.#note({ stays, used, loopbackCards, sinceUnixMs: Math.round(unixMs) });
     this.#nextLook?.cancel();
-    const waitMs = used.every(({ isCertain }) => isCertain) ? LOOK_MS : FRESH_MS;
+    const waitMs = used.every(({ isSettled }) => isSettled) ? LOOK_MS : FRESH_MS;
     if (!this.#scope.isClosed) this.#nextLook = this.#scope.after(waitMs, () => this.#look()).unref();
   }
 
   #askRouters(used: readonly Stay[], isDue: boolean): void {
     const silent = used.filter(({ silentRouter }) => silentRouter);
-    const isEarly = used.some(({ isCertain }) => !isCertain);
+    const isEarly = used.some(({ isSettled }) => !isSettled);
+    const waitMs = ASK_ROUTER_MS[isEarly ? 'early' : 'late'];
     if (silent.length === 0 && !isEarly) this.#askAtMs = Number.POSITIVE_INFINITY;
-    else if (isDue || this.#askAtMs === Number.POSITIVE_INFINITY) {
+    else if (isDue || this.#askAtMs > this.#scope.clock.now() + waitMs) {
       for (const { silentRouter, card } of silent) this.#routers?.resolve(silentRouter!, card);
-      this.#askAtMs = this.#scope.clock.now() + ASK_ROUTER_MS[isEarly ? 'early' : 'late'];
+      this.#askAtMs = this.#scope.clock.now() + waitMs;
     }
   }
 
   #note(surroundings: Surroundings): void {
-    const describe = ({ card, id, network, isCertain, isPhysical }: Stay) =>
-      `${card.name}${isPhysical ? '' : ' (virtual)'} is ${isCertain ? 'in' : 'perhaps in'} ${network}, stay ${id}`;
+    const describe = ({ card, id, network, isSettled, isPhysical }: Stay) =>
+      `${card.name}${isPhysical ? '' : ' (virtual)'} is ${isSettled ? 'in' : 'perhaps in'} ${network}, stay ${id}`;
     const description = surroundings.stays.map(describe).join('; ') || 'none';
     if (description === this.#description) return;
     const isFirst = this.#description === undefined;

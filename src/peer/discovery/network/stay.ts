@@ -39,9 +39,10 @@ export class Stay {
   isPhysical = false;
   #facts: CardFacts;
   #links: readonly LocalInterface[] = [];
-  /** The router that has answered. It stays when the neighbour table forgets it. */
+  /** The router that has answered. It stays if a VPN takes the default route. */
   #router: Router | undefined;
   #settlesAtMs = 0;
+  #doubtedSinceMs: number | undefined;
 
   constructor(facts: CardFacts, unixMs: number) {
     this.id = hash('sha256', `${facts.name} ${unixMs}`).slice(0, STAY_DIGITS);
@@ -52,9 +53,19 @@ export class Stay {
     return this.#facts;
   }
 
+  /** True while the neighbour table has lost its router. The card may be in another network already. */
+  get isDoubted(): boolean {
+    return this.#doubtedSinceMs !== undefined;
+  }
+
+  get isSettled(): boolean {
+    return this.isCertain && !this.isDoubted;
+  }
+
   /** The router whose hardware address is needed, and not known yet. */
   get silentRouter(): Router | undefined {
-    return this.#router && familyOf(this.#router.host) === 4 ? undefined : unresolved(this.#facts);
+    const { router } = this.#facts;
+    return router?.mac || isTunnel(this.#facts) ? undefined : router;
   }
 
   /** True if the card has an address that is more than link-local. */
@@ -67,7 +78,8 @@ export class Stay {
   }
 
   /** Returns false if the card may have left this network since the last `update`. */
-  continuesWith({ addresses, router, linkChanges }: CardFacts): boolean {
+  continuesWith({ addresses, router, linkChanges }: CardFacts, nowMs: number): boolean {
+    if (!router?.mac && nowMs - (this.#doubtedSinceMs ?? nowMs) >= SETTLE_MS) return false;
     const known = this.#router;
     const isOtherRouter =
       known && router?.mac && familyOf(router.host) === familyOf(known.host) && router.mac !== known.mac;
@@ -90,6 +102,7 @@ export class Stay {
     this.isPhysical = !isTunnel(facts) && (router !== undefined || this.#router !== undefined || !isVirtualCard(name));
     if (router?.mac && (!this.#router || familyOf(router.host) === 4)) this.#router = router;
     const known = this.#router;
+    this.#doubtedSinceMs = known && this.silentRouter ? (this.#doubtedSinceMs ?? nowMs) : undefined;
     // Providers change the prefixes of IPv6.
     const isUnique = known && familyOf(known.host) === 6 && !SHARED_MAC.test(known.mac!);
     const place = subnet && this.isPhysical ? subnet : `${name} ${subnet}`;
@@ -100,10 +113,6 @@ export class Stay {
     this.network = network;
     this.isCertain = nowMs >= this.#settlesAtMs;
   }
-}
-
-function unresolved(facts: CardFacts): Router | undefined {
-  return facts.router?.mac || isTunnel(facts) ? undefined : facts.router;
 }
 
 function isTunnel({ addresses }: Card): boolean {

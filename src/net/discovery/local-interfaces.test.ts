@@ -24,7 +24,7 @@ test('uses all interfaces by default, but loopback only if there is no other', (
 
 test('uses only the chosen addresses, and only the family of the address that the peer listens on', () => {
   assert.deepEqual(shown({ interfaces: ['192.0.2.5'] }), ['192.0.2.5']);
-  assert.deepEqual(shown({ interfaces: ['127.0.0.1'] }), ['127.0.0.1', '::1']);
+  assert.deepEqual(shown({ interfaces: ['127.0.0.1'] }), ['127.0.0.1']);
   assert.deepEqual(shown({ host: 'fe80::5', interfaces: ['10.2.0.5'] }), ['fe80::5']);
   assert.deepEqual(shown({ host: '198.51.100.1' }), []);
 });

@@ -40,7 +40,9 @@ export function localInterfaces(
       // A peer that listens only on an IPv4 address cannot be reached over IPv6.
       if (own.length === 0 || (family === 'IPv6' && familyOf(given) === 4)) return [];
       const [{ address, internal }] = own;
-      const networks = own.map((each) => {
+      // Neighbours send IPv6 multicast from their link-local addresses.
+      const linkLocal = addresses.filter((each) => each.family === family && each.address.startsWith('fe80:'));
+      const networks = [...new Set([...own, ...linkLocal])].map((each) => {
         // DHCPv6 gives out single addresses, although the link has a /64 network.
         const most = family === 'IPv4' ? 32 : each.internal ? 128 : 64;
         const bits = Math.min(most, Number(each.cidr?.split('/')[1] ?? most));

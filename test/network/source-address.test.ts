@@ -53,6 +53,15 @@ async function serveAll(t: TestContext) {
   return { port: (server.address() as AddressInfo).port, asked };
 }
 
+test('the peer of `up` listens on loopback, but downloads from other machines', { skip }, async (t) => {
+  const { path, run } = await openMachines(t);
+  const { port } = await serveAll(t);
+  await said(run('b', 'up', '--peer', '--instances', '1'), 'peer-listening');
+  const get = run('b', 'get', `http://${IPV4.prefix}4:${port}/file`, '--background', '-o', path('out'));
+  assert.equal((await get.ended()).code, 0, get.stderr);
+  await waitFor('the file', () => existsSync(path('out/file')));
+});
+
 for (const [option, own, other] of [
   ['--interface', IPV4, IPV6],
   ['--host', IPV6, IPV4],

@@ -15,6 +15,7 @@ import {
   trackerAddress,
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
+import { PEER_OF_UP_VARIABLE } from '../processes/peer-of-up.ts';
 import { clusterChoice, trackerClientCommand } from '../tracker-client/client-options.ts';
 
 /** Help text of `--link-port`. */
@@ -69,6 +70,7 @@ export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose)
     chosenName: savedNames(optionsFolder(options.data)).name,
     cluster: { ...clusterChoice(options), instances: tracker && [tracker], mayBeOffline: purpose.mayBeOffline },
     host,
+    sendsFromAny: process.env[PEER_OF_UP_VARIABLE] !== undefined,
     port,
     transport,
     localDiscovery,

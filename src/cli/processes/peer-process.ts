@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ChildCommand } from './child-command.ts';
+import { PEER_OF_UP_VARIABLE } from './peer-of-up.ts';
 
 /** The JSON line that a peer prints when it is ready, with its ports and folders. */
 export const PeerListeningSchema = z.object({
@@ -35,6 +36,7 @@ export class PeerProcess extends ChildCommand<PeerListening> {
     super({
       name: 'the peer',
       words: ['peer', ...args],
+      variables: { [PEER_OF_UP_VARIABLE]: '1' },
       portOption: '--api-port',
       port: apiPort,
       listeningSchema: PeerListeningSchema,

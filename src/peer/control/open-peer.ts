@@ -47,6 +47,8 @@ export interface OpenPeerOptions
   /** The default download folder. */
   readonly downloads: string;
   readonly cluster: Omit<ClusterLookup, 'memory' | 'lastCluster' | 'warn'>;
+  /** With this, `host` and the cluster's `interfaces` only say where to listen and to search. */
+  readonly sendsFromAny?: boolean;
   /** The cluster's key, for offers between machines. */
   readonly key?: MemberKey | null | undefined;
   /** Other data folders, and files with keys, tokens or passwords. They are never shared or sent. */
@@ -89,7 +91,8 @@ async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<L
   const { data = dataFolder, keeps, cluster, key = null, uploadRate, downloadRate, logging = SILENT } = options;
   const { machineData = data } = options;
   // A simulated network has no real addresses.
-  const sources = options.network ? undefined : chosenSources({ host: options.host, interfaces: cluster.interfaces });
+  const isUnbound = options.network !== undefined || options.sendsFromAny;
+  const sources = isUnbound ? undefined : chosenSources({ host: options.host, interfaces: cluster.interfaces });
   const scope = Scope.root({ logger: new Logger(logging, 'peer'), sources, ...options.environment });
   // The storage threads start while the rest of the peer loads.
   const storage = new Storage(dataFolder, scope, state.isTemporary);

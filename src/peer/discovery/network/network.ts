@@ -124,10 +124,10 @@ export class Network {
     this.settings = settings;
     this.chosenName = settings.chosenName;
     this.scope = settings.scope?.child() ?? Scope.root();
-    const sources = chosenSources(settings);
+    const sources = settings.scope ? settings.scope.environment.sources : chosenSources(settings);
     this.machine = settings.machine ?? (sources ? networkFrom(sources, this.scope) : SYSTEM_NETWORK);
     this.#chosen = settings.interfaces ?? (sources && [...new Set([...sources, LOOPBACK[4]])]);
-    this.#sources = sources;
+    this.#sources = sources ?? settings.interfaces;
     this.isOwnAddress = ownAddressCheck(this.machine.interfaces, this.scope.clock);
     this.#seen = this.#look();
     const addresses = () => reachableAddresses(this.machine.interfaces());

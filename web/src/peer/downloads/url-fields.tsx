@@ -13,7 +13,7 @@ export function UrlFields({ value, onValue }: { value: TypedUrlOptions; onValue:
         hint="Checks the file."
       />
       <CheckBox
-        label="Share the file with everybody in this network, and copy it from there if possible"
+        label="Share the file with everybody in this network"
         checked={value.share}
         onChange={(share) => onValue({ ...value, share })}
       />

@@ -1,7 +1,6 @@
 // The contents of a peer: their state, how to add and resume them, their pieces and peers, and the list of the cluster.
 
 import { z } from 'zod';
-import { PROXY_VARIABLES } from '../../net/http/proxy.ts';
 import { PIECE_ACTIVE, PIECE_HERE } from '../../peer/control/limits.ts';
 import { ContentSchema, ContentsSchema, Sha1Schema } from '../schemas.ts';
 import { DeliverySchema } from './delivery-schemas.ts';
@@ -322,9 +321,12 @@ export const AddContentSchema = z.strictObject({
   headers: z.record(z.string().max(MAX_TEXT), z.string().max(MAX_TEXT)).optional().meta({
     description: 'For a URL: request headers, such as Authorization. They do not follow a redirect to another origin',
   }),
-  proxies: z.partialRecord(z.enum(PROXY_VARIABLES), text).optional().meta({
-    description: "For a URL: proxy variables in place of the peer's own. Only the peer's own user may give them",
-  }),
+  proxies: z
+    .partialRecord(z.enum(['http_proxy', 'https_proxy', 'all_proxy', 'no_proxy']), text)
+    .optional()
+    .meta({
+      description: "For a URL: proxy variables in place of the peer's own. Only the peer's own user may give them",
+    }),
   share: z.boolean().optional().meta({
     description:
       'For the URL of a file: ask neighbours for it, and serve it to them. Otherwise they learn nothing of it',

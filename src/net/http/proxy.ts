@@ -9,7 +9,7 @@ import { HttpError } from './http-error.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-export const PROXY_VARIABLES = ['http_proxy', 'https_proxy', 'all_proxy', 'no_proxy'] as const;
+const PROXY_VARIABLES = ['http_proxy', 'https_proxy', 'all_proxy', 'no_proxy'] as const;
 
 export type ProxyVariables = Readonly<Partial<Record<(typeof PROXY_VARIABLES)[number], string>>>;
 

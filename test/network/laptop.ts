@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import { CLIENT } from './lan.ts';
 import { openMachines, said } from './two-machines.ts';
 
 // The laptop a moves between an office and a hotel. Both have the same addresses, and differ only in the hardware
@@ -13,7 +14,7 @@ export async function openLaptop(t: TestContext) {
   const moveTo = (network: keyof typeof ROUTERS) => {
     lan.ip('a', 'link set dev eth0 down');
     lan.ip('c', `link set dev eth0 address ${ROUTERS[network]}`);
-    for (const host of ['a', 'b']) lan.ip(host, 'neigh flush dev eth0');
+    for (const host of ['a', 'b', CLIENT]) lan.ip(host, 'neigh flush dev eth0');
     lan.ip('a', 'link set dev eth0 up', `route add default via ${lan.host('c').address}`);
   };
   const done = async (host: string, ...args: string[]) => {

@@ -61,17 +61,19 @@ test('a stored delivery waits for its network, although another one is made in t
   await place.startPeer('a', ...key);
   await place.done('a', 'send', place.path('big.iso'), '--to', 'all', '--background', ...key);
   place.moveTo('hotel');
-  await place.startPeer('b', ...key);
+  const other = await place.startPeer('b', ...key);
   await waitFor('the reason', async () => (await place.stalls())[0] === 'OTHER_NETWORK');
   await writeFile(place.path('menu.txt'), 'soup');
   await place.done('a', 'send', place.path('menu.txt'), '--to', 'all', '--background', ...key);
-  await waitFor('the menu', () => existsSync(place.path('in-b', 'menu.txt')));
+  await said(other, 'arrived');
   assert.deepEqual(
     (await place.done('b', 'list')).map(({ name }) => name),
     ['menu.txt'],
   );
   place.moveTo('office');
-  await waitFor('the delivery', () => existsSync(place.path('in-b', 'big.iso')));
+  await other.until('the delivery arrives', () =>
+    other.jsonLines.some(({ event, name }) => event === 'arrived' && name === 'big.iso'),
+  );
 });
 
 test('a torrent from a magnet link is found by its info hash, but not listed', { skip }, async (t) => {

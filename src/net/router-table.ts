@@ -37,8 +37,8 @@ export interface RouterTable {
   read(cards: readonly Card[], runsPrograms: boolean): Map<string, Router>;
   /** Returns a text that changes whenever the card loses its link, even if its addresses stay. */
   linkChanges(card: string): string;
-  /** Makes the system ask for the hardware address of a router. */
-  resolve(router: Router, card: Card): void;
+  /** Makes the system ask for the hardware address of a router. @param source an address of the card, in the router's family */
+  resolve(router: Router, card: string, source: string): void;
 }
 
 /** Returns what a program prints; nothing if it fails. */
@@ -94,13 +94,13 @@ export function routersByNetstat(cards: readonly Card[], run: Run, platform: Nod
 }
 
 /** An empty datagram is the only way to fill the neighbour table without privileges. */
-function resolve({ host }: Router, { name, addresses }: Card): void {
+function resolve({ host }: Router, card: string, source: string): void {
   const isIpv4 = familyOf(host) === 4;
   const socket = createSocket(isIpv4 ? 'udp4' : 'udp6').unref();
   // The router then stays unknown, and the caller asks again.
   socket.once('error', () => socket.close());
-  const address = isIpv4 ? addresses.find(({ family }) => family === 'IPv4')?.address : '::';
-  socket.bind(0, address, () => socket.send('', DISCARD_PORT, isIpv4 ? host : `${host}%${name}`, () => socket.close()));
+  const withZone = (address: string) => (isIpv4 ? address : `${address}%${card}`);
+  socket.bind(0, withZone(source), () => socket.send('', DISCARD_PORT, withZone(host), () => socket.close()));
 }
 
 function macIn(text: string): string | undefined {

@@ -1,6 +1,7 @@
+import { familyOf, isWildcard, withoutZone } from '../../../net/address.ts';
 import { ASLEEP_MS, LOOK_MS } from '../../../net/address-watch.ts';
 import { type InterfaceChoice, localInterfaces } from '../../../net/discovery/local-interfaces.ts';
-import type { Card, RouterTable } from '../../../net/router-table.ts';
+import type { Card, Router, RouterTable } from '../../../net/router-table.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
@@ -115,9 +116,19 @@ export class PresentNetworks {
     const waitMs = ASK_ROUTER_MS[isEarly ? 'early' : 'late'];
     if (silent.length === 0 && !isEarly) this.#askAtMs = Number.POSITIVE_INFINITY;
     else if (isDue || this.#askAtMs > this.#scope.clock.now() + waitMs) {
-      for (const { silentRouter, card } of silent) this.#routers?.resolve(silentRouter!, card);
+      for (const { silentRouter, card } of silent) this.#ask(silentRouter!, card);
       this.#askAtMs = this.#scope.clock.now() + waitMs;
     }
+  }
+
+  /** With `--host` or `--interface`, nothing leaves from another address. */
+  #ask(router: Router, { name, addresses }: Card): void {
+    const { host = '::', interfaces } = this.#choice;
+    const chosen = (isWildcard(host) ? interfaces : [host])?.map(withoutZone);
+    const isUsable = (address: string) =>
+      familyOf(address) === familyOf(router.host) && (chosen?.includes(address) ?? true);
+    const source = addresses.find(({ address }) => isUsable(address));
+    if (source) this.#routers?.resolve(router, name, source.address);
   }
 
   #note(surroundings: Surroundings): void {

@@ -1,6 +1,7 @@
 // Which machines get a stored delivery after all machines so far have it.
 
 import assert from 'node:assert/strict';
+import { releases } from './circumstances.ts';
 import { DAY_MS, Exam, NOTICED_MS } from './exam.ts';
 import { simulate } from './simulate.ts';
 
@@ -12,7 +13,7 @@ for (const target of ['room', 'all']) {
     await exam.send(target);
     const anna = await exam.pupil('anna');
     await exam.reaches('complete', 1);
-    assert.deepEqual(exam.summary.awaited, { labels: [target], names: [] });
+    assert.deepEqual(exam.summary.awaited, { labels: [target] });
     const ben = await exam.pupil('ben');
     await exam.reaches('complete', 2);
     await lab.stop(anna, ben);
@@ -36,23 +37,38 @@ simulate('all paths of one command reach a room that was unknown before it', asy
   await lab.until('all files', () => ben.contents.length === 3);
 });
 
-simulate('after the holidays, a private delivery reaches each known machine, and no stranger', async (lab) => {
+simulate('after the holidays, a private delivery waits for each known machine, and then ends', async (lab) => {
   const exam = await Exam.open(lab);
   const [anna, ben, carl] = await exam.known('anna', 'ben', 'carl');
   await exam.restart(HOLIDAYS_MS);
   await exam.send('room');
   await anna.start();
-  await exam.reaches('complete', 1);
-  assert.deepEqual([exam.summary.total, exam.summary.awaited], [1, { labels: [], names: ['ben', 'carl'] }]);
-  const stranger = await exam.pupil('stranger');
-  assert.ok(await exam.leavesOut(stranger));
+  await exam.reaches('open', 1);
+  assert.deepEqual(
+    exam.summary.missing.map(({ name }) => name),
+    ['ben', 'carl'],
+  );
   await ben.start();
-  await exam.reaches('complete', 2);
+  await exam.reaches('open', 2);
   await exam.restart();
   await carl.start();
   await exam.reaches('complete', 3);
-  assert.ok(await exam.leavesOut(stranger));
+  assert.ok(await exam.leavesOut(await exam.pupil('stranger')));
   assert.deepEqual([exam.summary.total, exam.summary.awaited], [3, undefined]);
+});
+
+simulate('a machine that 0.8.0 awaited without counting it is missed after the upgrade', async (lab) => {
+  lab.release = releases.get('0.8.0');
+  const exam = await Exam.open(lab);
+  const [anna, ben] = await exam.known('anna', 'ben');
+  await exam.restart(HOLIDAYS_MS);
+  await exam.send('room');
+  await anna.start();
+  await exam.reaches('complete', 1);
+  await lab.upgrade();
+  await lab.until('the second machine to count', () => exam.summary.total === 2);
+  await ben.start();
+  await exam.reaches('complete', 2);
 });
 
 simulate('a public delivery reaches a new machine of a known room, but none with another label', async (lab) => {
@@ -67,19 +83,26 @@ simulate('a public delivery reaches a new machine of a known room, but none with
   assert.ok(await exam.leavesOut(office));
 });
 
-simulate('a machine that is forgotten, or returns without the label, gets nothing', async (lab) => {
-  const { forgetMachines } = await import('../../../src/peer/control/deliveries/remembered-machines.ts');
-  const exam = await Exam.open(lab);
-  const [anna, ben, carl] = await exam.known('anna', 'ben', 'carl');
-  await exam.restart(HOLIDAYS_MS);
-  await exam.send('room');
-  await anna.start();
-  await exam.reaches('complete', 1);
-  assert.deepEqual(await exam.teacher.call(async () => forgetMachines('/data', 'ben')), ['ben']);
-  carl.labels = [];
-  await lab.start(ben, carl);
-  assert.deepEqual([await exam.leavesOut(ben), await exam.leavesOut(carl)], [true, true]);
-});
+for (const when of ['keeps running', 'restarts']) {
+  simulate(
+    `a machine that is forgotten or returns without the label gets nothing, if the sender ${when}`,
+    async (lab) => {
+      const { forgetMachines } = await import('../../../src/peer/control/deliveries/remembered-machines.ts');
+      const exam = await Exam.open(lab);
+      const [anna, ben, carl] = await exam.known('anna', 'ben', 'carl');
+      await exam.restart(HOLIDAYS_MS);
+      await exam.send('room');
+      carl.labels = [];
+      await lab.start(anna, carl);
+      await exam.reaches('open', 1);
+      assert.deepEqual(await exam.teacher.call(async () => forgetMachines('/data', 'ben')), ['ben']);
+      if (when === 'restarts') await exam.restart();
+      await exam.reaches('complete', 1);
+      await ben.start();
+      assert.deepEqual([await exam.leavesOut(ben), await exam.leavesOut(carl)], [true, true]);
+    },
+  );
+}
 
 simulate('a latecomer brings nothing back to a machine whose user has removed it', async (lab) => {
   const exam = await Exam.open(lab);

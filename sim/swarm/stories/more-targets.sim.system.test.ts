@@ -62,9 +62,8 @@ for (const [deliver, exact, flag] of [
 
 simulate('one more machine does not open a private delivery to strangers again', async (lab) => {
   const exam = await Exam.open(lab);
-  const [anna, ben] = await exam.known('anna', 'ben');
-  await exam.restart(40 * DAY_MS);
-  await send(exam, 'room');
+  const [anna] = await exam.known('anna');
+  await exam.teacher.call((peer) => peer.send(EXAM, ['room'], { keepEdits: true }));
   await anna.start();
   await exam.reaches('complete', 1);
   const stranger = await exam.pupil('stranger');
@@ -72,8 +71,6 @@ simulate('one more machine does not open a private delivery to strangers again',
   assert.ok(await exam.leavesOut(stranger));
   await exam.pupil('carl', []);
   await exam.reaches('complete', 2);
-  await ben.start();
-  await exam.reaches('complete', 3);
   assert.ok(await exam.leavesOut(stranger));
 });
 

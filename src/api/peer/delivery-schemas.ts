@@ -24,9 +24,9 @@ export const DeliverySchema = z
       description: 'With `answerTo`: it has the same files as the hand-out, or as that part of it',
     }),
     mode: z.enum(['plain', 'update', 'mirror', 'keep-edits', 'follow']),
-    state: z.enum(['open', 'held', 'complete', 'declined', 'expired', 'withdrawn']).meta({
+    state: z.enum(['open', 'held', 'complete', 'incomplete', 'declined', 'expired', 'withdrawn']).meta({
       description:
-        '`held`: nothing is offered now, and `missing` says why. `complete`: all machines that were seen so far have it. `declined`: each that lacks it has declined. These two turn `open` again if one of `awaited` comes',
+        '`held`: nothing is offered now, and `missing` says why. `complete`: all machines that were seen so far have it. `incomplete`: it has reached them, but a copy lacks a file, link or folder. `declined`: each that lacks it has declined. These three turn `open` again if one of `awaited` comes',
     }),
     until: z.number().nullable().meta({ description: 'When it expires, Unix time in milliseconds; null for `follow`' }),
     done: count,

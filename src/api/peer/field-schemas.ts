@@ -43,5 +43,6 @@ export const NotCopiedSchema = z.object({
 
 export const LackSchema = NotCopiedSchema.extend({ what: z.enum(['file', 'link', 'folder', 'mode', 'time']) }).meta({
   id: 'Lack',
-  description: 'The things of one kind that a copy lacks for one reason. A `file` has changed while it was sent',
+  description:
+    'The things of one kind that a copy lacks for one reason. A `file` is anything that its source could not include',
 });

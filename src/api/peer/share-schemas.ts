@@ -255,7 +255,7 @@ export const MachinesSchema = z
         id: z.string().meta({ description: 'Distinguishes machines of the same name' }),
         name: z.string(),
         host: z.string().nullable().meta({ description: 'null until it answers' }),
-        state: z.enum(['silent', 'asked', 'declined', 'downloading', 'paused', 'done']).meta({
+        state: z.enum(['silent', 'asked', 'declined', 'downloading', 'paused', 'incomplete', 'done']).meta({
           description: '`silent`: no report for a while, or none yet. `asked`: its user has not decided yet',
         }),
         bytesDone: bytes,
@@ -283,7 +283,8 @@ export const MachinesSchema = z
           .meta({ description: 'For an update: your other path of the same name, whose delivery it replaces there' }),
         isBeside: z.boolean().optional().meta({ description: 'That is another name, because its own was taken' }),
         lacks: z.array(LackSchema).optional().meta({
-          description: 'The files, links and folders that its copy lacks, once all bytes have arrived',
+          description:
+            'The files, links and folders that its copy lacks, once all bytes have arrived. It is `incomplete` then',
         }),
         edits: z.object({ kept: count, setAside: count }).optional().meta({
           description: "Files of its user that stay in place of the sender's, and those that got another name",

@@ -37,8 +37,12 @@ export function missingAmong(lacks: readonly Lack[] = []): Lack[] {
   return lacks.filter(({ what, targets }) => what !== 'mode' && what !== 'time' && !targets);
 }
 
-export function lacksFiles(lacks: readonly Lack[] = []): boolean {
-  return lacks.some(({ what }) => what === 'file');
+/** Returns whether a copy with all its bytes, or the copy of another machine, still lacks something. */
+export function isIncomplete(copy: {
+  readonly lacks?: readonly Lack[] | undefined;
+  readonly isManifestMissing?: boolean | undefined;
+}): boolean {
+  return copy.isManifestMissing === true || missingAmong(copy.lacks).length > 0;
 }
 
 /** For example "lacks the link lib/libfoo.so (this disk cannot store links)". Undefined if nothing is missing. */

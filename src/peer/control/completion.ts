@@ -5,6 +5,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { NEEDS_THE_USER } from '../paths/following/version-source.ts';
 import { PUBLISHER_VERDICT_MS } from '../swarm/versions/publisher-check.ts';
+import { arrivalOf, requireWhole } from './incomplete-copy.ts';
 import type {
   CompleteContent,
   ContentHandle,
@@ -57,7 +58,9 @@ export function contentHandle(peer: PeerControl, download: StartedDownload, scop
       if (publisher !== undefined && content.version?.key !== publisher) {
         throw unprovenPublisher(path, publisher);
       }
-      return { ...content, path };
+      const arrived = { ...content, path };
+      await requireWhole(peer, arrived, files);
+      return arrived;
     },
   };
 }
@@ -115,7 +118,7 @@ export async function hasBegun(download: ContentHandle, patienceMs: number, pare
     if (state === 'seeding' && following) end();
   };
   try {
-    await download.completed({ signal: scope.signal, onProgress });
+    await arrivalOf(download, { signal: scope.signal, onProgress });
   } catch (error) {
     if (!scope.isClosed) throw error;
   } finally {

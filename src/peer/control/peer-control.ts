@@ -143,7 +143,7 @@ export interface ContentStatus {
   /** True if a preview has its list of files. `resume` then downloads the chosen ones. */
   readonly awaitsChoice?: boolean | undefined;
   /**
-   * What the copy lacks even with all its bytes: files that changed while they were sent, and whatever this disk could
+   * What the copy lacks even with all its bytes: what its source could not include, and whatever this disk could
    * not take. For a content that is shared here, what all its copies lack. Missing if it lacks nothing.
    */
   readonly lacks?: Lack[] | undefined;
@@ -242,9 +242,10 @@ export interface DeliverySummary {
   readonly mode: 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';
   /**
    * `held`: nothing is offered now, and `missing` says why. `complete`: all machines that were seen so far have it.
-   * `declined`: each that lacks it has declined. These two turn `open` again if one of `awaited` comes.
+   * `incomplete`: it has reached them, but a copy lacks a file, link or folder. `declined`: each that lacks it has
+   * declined. These three turn `open` again if one of `awaited` comes.
    */
-  readonly state: 'open' | 'held' | 'complete' | 'declined' | 'expired' | 'withdrawn';
+  readonly state: 'open' | 'held' | 'complete' | 'incomplete' | 'declined' | 'expired' | 'withdrawn';
   /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
   readonly until: number | null;
   /** Set if it is private and has no key. You confirm each machine, and it waits for none that is off. */
@@ -302,7 +303,7 @@ export interface KeptFile {
 
 /** The things of one kind that a copy lacks for one reason. */
 export interface Lack {
-  /** In place of a `file`, the copy may still have that of an earlier version. */
+  /** A `file` is anything that the source could not include. The copy keeps what an earlier version had there. */
   readonly what: 'file' | 'link' | 'folder' | 'mode' | 'time';
   readonly reason: string;
   readonly count: number;
@@ -408,7 +409,7 @@ export interface FileStatus {
 export type PeerEvent =
   /** A content was added, or its state or folder has changed. */
   | { readonly type: 'state'; readonly content: ContentStatus }
-  /** A download has become complete. */
+  /** A download has all its bytes. `content.lacks` and `content.isManifestMissing` say whether it is incomplete. */
   | { readonly type: 'done'; readonly content: ContentStatus }
   /** `content.stall` has appeared, changed or ended. */
   | { readonly type: 'stall'; readonly content: ContentStatus }
@@ -634,7 +635,8 @@ export interface ContentHandle {
   /**
    * Resolves once all wanted files are verified and on the disk. It keeps waiting while the user has paused the
    * content. Rejects with PAUSED if a problem stops the download, with NO_SUCH_FILE if `files` matches nothing, with
-   * REMOVED or CLOSED, or with the reason of the signal.
+   * REMOVED or CLOSED, or with the reason of the signal. Rejects with INCOMPLETE if the copy then lacks a file, a link,
+   * a folder or its manifest; the error's `content` has its path and `lacks`.
    */
   completed(options?: WaitOptions<ContentStatus>): Promise<CompleteContent>;
 }
@@ -674,7 +676,7 @@ export interface Delivery {
   machines(): Promise<MachineStatus[]>;
   /**
    * Resolves once every machine has the content. Rejects with NOT_EVERYWHERE if no machine answers, or if the others
-   * are complete and one has declined, stopped or stays silent.
+   * are complete and one has declined, stopped, stays silent or is `incomplete`.
    */
   completed(options?: WaitOptions<MachineStatus[]>): Promise<MachineStatus[]>;
 }
@@ -686,7 +688,7 @@ export interface MachineStatus {
   /** null until it answers. */
   readonly host: string | null;
   /** `silent`: no report for a while, or none yet. `asked`: you have not confirmed its code, or its user has not decided. */
-  readonly state: 'silent' | 'asked' | 'declined' | 'downloading' | 'paused' | 'done';
+  readonly state: 'silent' | 'asked' | 'declined' | 'downloading' | 'paused' | 'incomplete' | 'done';
   readonly bytesDone: number;
   readonly bytesPerSecond: number;
   /** Why it does not continue. */
@@ -717,7 +719,7 @@ export interface MachineStatus {
   readonly edits?: { readonly kept: number; readonly setAside: number } | undefined;
   /**
    * The files, links and folders that its copy lacks, once all bytes have arrived. It may name fewer paths than that
-   * machine's own list. With `update`, a machine that lacks a link or folder is `paused`.
+   * machine's own list.
    */
   readonly lacks?: Lack[] | undefined;
 }

@@ -3,7 +3,15 @@
 
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
-import { awaitedId, hasBegun, hasFailed, isFromPublisher, isUnshared } from '../../../peer/control/completion.ts';
+import {
+  awaitedId,
+  hasBegun,
+  hasFailed,
+  isFromPublisher,
+  isUnshared,
+  pathOf,
+} from '../../../peer/control/completion.ts';
+import { arrivalOf, requireWhole } from '../../../peer/control/incomplete-copy.ts';
 import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError } from '../../../peer/control/peer-error.ts';
 import { withoutSecrets } from '../../../peer/control/torrent-path.ts';
@@ -41,13 +49,14 @@ export async function getInBackground(
     const before = await peer.list();
     const download = await handOver(peer, text, options, view);
     const onProgress = (status: ContentStatus) => view.stalls.update(status);
-    const content = await download.completed({ signal, onProgress, timeoutMs: options.timeout });
+    const { content, shortfall } = await arrivalOf(download, { signal, onProgress, timeoutMs: options.timeout });
     // That peer also remembers what it did for earlier commands.
     const earlier = before.find(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
     const news = earlier ? since(earlier, content) : content;
     tellMissing(news, view);
     tellKept(news, view);
-    tellDone(news, performance.now() - startedMs, options, view);
+    tellDone({ content: news, shortfall }, performance.now() - startedMs, options, view);
+    if (shortfall) throw shortfall;
   });
 }
 
@@ -75,6 +84,7 @@ export async function addInBackground(peer: ConnectedPeer, text: string, options
   new UrlNews(view).tell(content);
   if (state === 'seeding') tellMissing(content, view);
   if (options.update || options.previous || options.atomic) tellKept(content, view);
+  if (state === 'seeding') await requireWhole(peer, { ...content, path: pathOf(content) }, options.files);
   const job = options.follow ? 'keep its newest version in' : 'download it to';
   const outcome = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${job}`;
   const what = options.previous ? 'has its previous version again in' : outcome;
@@ -133,7 +143,7 @@ async function handOver(
       `no peer has ${content.name ?? sha1} yet, so its publisher is not checked; nothing is written before that`,
     );
   // A download is also over if --files matches nothing.
-  if (content.state === 'seeding') await download.completed();
+  if (content.state === 'seeding') await arrivalOf(download, {});
   return download;
 }
 

@@ -2,7 +2,8 @@
 
 import { resolve } from 'node:path';
 import { pathOf } from '../../../peer/control/completion.ts';
-import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { Arrival } from '../../../peer/control/incomplete-copy.ts';
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes, formatSaving, resultLines } from '../../terminal/table.ts';
 import { inTheWayLines } from '../view/in-the-way-lines.ts';
@@ -25,7 +26,8 @@ export function tellWaiting(line: string, name: string, folder: string, view: Tr
   view.say([line], { event: 'waiting', id, name, folder: resolve(folder) });
 }
 
-export function tellDone(content: CompleteContent, ms: number, options: GetOptions, view: TransferView): void {
+export function tellDone({ content, shortfall }: Arrival, ms: number, options: GetOptions, view: TransferView): void {
+  const outcome = shortfall ? 'incomplete' : 'done';
   const {
     sha1,
     name,
@@ -44,12 +46,13 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
     reused > 0
       ? `${formatBytes(fetched)} fetched, ${formatBytes(reused)} reused`
       : `${formatBytes(averageRate(fetched, ms))}/s${source}`;
+  const unchanged = shortfall ? 'nothing new' : 'already complete';
   const isUpdated = update?.state === 'updated';
-  const transfer = fetched + reused === 0 && !isUpdated ? 'already complete' : `${seconds} s, ${amounts}`;
+  const transfer = fetched + reused === 0 && !isUpdated ? unchanged : `${seconds} s, ${amounts}`;
   const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
   const summary = [how, formatSaving(fetched, saved)].filter(Boolean).join(', ');
-  view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  done: ${summary}`), {
-    event: 'done',
+  view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  ${outcome}: ${summary}`), {
+    event: outcome,
     id: content.id,
     sha1,
     bytes,
@@ -77,7 +80,7 @@ export function tellKept({ update }: ContentStatus, view: TransferView): void {
   for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
 }
 
-/** Names what a complete download lacks. */
+/** Names what a download with all its bytes lacks. */
 export function tellMissing(content: ContentStatus, view: TransferView): void {
   const path = shownPath(pathOf(content));
   if (content.isManifestMissing) view.warn(missingManifest(path));

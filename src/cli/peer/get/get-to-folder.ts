@@ -3,9 +3,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { awaitedId, isUnshared, RETRY_MS } from '../../../peer/control/completion.ts';
+import { awaitedId, isUnshared, pathOf, RETRY_MS } from '../../../peer/control/completion.ts';
+import { type Arrival, arrivalOf, requireWhole } from '../../../peer/control/incomplete-copy.ts';
 import type { LocalGetOptions, LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError, timedOut } from '../../../peer/control/peer-error.ts';
 import { SupersededError } from '../../../peer/control/superseded.ts';
 import { isWebUrl, withoutSecrets } from '../../../peer/control/torrent-path.ts';
@@ -76,8 +77,10 @@ async function getAll(
   const getInTurn = async (text: string) => {
     const endTurn = await waitForTurn(text, options, view, stop.signal);
     try {
-      await getOne(peer, text, optionsFor(text), view, stop.signal, versions);
+      const { shortfall } = await getOne(peer, text, optionsFor(text), view, stop.signal, versions);
       hasCompleted = true;
+      // A later version may be whole.
+      if (shortfall && !options.follow) throw shortfall;
     } finally {
       // A follower keeps writing.
       if (options.follow) stop.signal.addEventListener('abort', endTurn);
@@ -112,6 +115,9 @@ async function getAll(
     await serveWaiting(peer, view, stop.signal);
   }
   if (failure) throw failure;
+  for (const content of peer.contents.filter(({ sha1, following }) => following?.sha1 === sha1)) {
+    await requireWhole(peer, { ...content, path: pathOf(content) }, options.files);
+  }
 }
 
 /** @throws as `allOrReport` */
@@ -127,7 +133,7 @@ async function getOne(
   view: TransferView,
   signal: AbortSignal,
   versions: FollowingView | undefined,
-): Promise<CompleteContent> {
+): Promise<Arrival> {
   let startedMs = performance.now();
   const onWarning = (message: string) => view.warn(message);
   const onFound = (message: string) => watchedTerminal() && view.hint(message);
@@ -141,8 +147,8 @@ async function getOne(
     : <Result>(act: () => Result) => act();
   let request: GetRequest = { ...choicesOf(options), text, timeoutMs: options.timeout };
   const news = new UrlNews(view);
-  let content: CompleteContent | undefined;
-  while (!content) {
+  let arrival: Arrival | undefined;
+  while (!arrival) {
     const start = () =>
       patiently(() =>
         peer.get(request.text, { ...request, signal, givesUp: true, onWarning, onFound, onWaiting, isRepeated }),
@@ -153,7 +159,7 @@ async function getOne(
     else if (!peer.isOnlyFile(download.sha1)) view.show(peer.content(download.sha1));
     const onProgress = isWebUrl(text) ? news.update : undefined;
     try {
-      content = await patiently(() => download.completed({ signal, onProgress, timeoutMs: options.timeout }));
+      arrival = await patiently(() => arrivalOf(download, { signal, onProgress, timeoutMs: options.timeout }));
     } catch (error) {
       if (!(error instanceof SupersededError)) throw error;
       view.warn(`${error.message}; downloading that`);
@@ -161,6 +167,7 @@ async function getOne(
       request = await requestForSuccessor(peer, awaitedId(download, options.follow), request, error);
     }
   }
+  const { content } = arrival;
   const { sha1, name } = content;
   if (!versions) {
     for (const pattern of options.files ? peer.content(sha1).unmatched(options.files) : []) {
@@ -173,9 +180,9 @@ async function getOne(
   }
   if (content.web?.isShared) view.show(peer.content(sha1));
   if (options.seed) view.watch(sha1);
-  tellDone(content, performance.now() - startedMs, options, view);
+  tellDone(arrival, performance.now() - startedMs, options, view);
   tellOthersHow(content, text, options, view);
-  return content;
+  return arrival;
 }
 
 /**

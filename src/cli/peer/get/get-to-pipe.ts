@@ -1,6 +1,7 @@
 import { createReadStream, createWriteStream, fstatSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import type { Writable } from 'node:stream';
+import { arrivalOf } from '../../../peer/control/incomplete-copy.ts';
 import type { LocalContent } from '../../../peer/control/local-content.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { GetOptions } from '../../../peer/control/peer-control.ts';
@@ -60,7 +61,8 @@ async function copy(peer: LocalPeer, text: string, choices: Choices, view: Trans
   }
   const content = peer.content(download.sha1);
   view.show(content);
-  const completed = download.completed({ signal, timeoutMs: choices.timeoutMs });
+  // Only the bytes of one file count.
+  const completed = arrivalOf(download, { signal, timeoutMs: choices.timeoutMs });
   const failed = new AbortController();
   completed.catch((error) => failed.abort(error));
   const reading = AbortSignal.any([signal, failed.signal]);

@@ -1,5 +1,6 @@
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import { hasFailed, isGone } from '../../../peer/control/completion.ts';
+import { isIncomplete } from '../../../peer/control/left-out.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 
 /**
@@ -26,7 +27,7 @@ export async function finishedContents(
 }
 
 function isComplete(content: ContentStatus): boolean {
-  const { state, bytesDone, bytesLeft, isManifestMissing } = content;
-  if (isManifestMissing || hasFailed(content)) return false;
+  const { state, bytesDone, bytesLeft } = content;
+  if (isIncomplete(content) || hasFailed(content)) return false;
   return state === 'seeding' || isGone(content) || (state === 'paused' && bytesLeft === 0 && bytesDone > 0);
 }

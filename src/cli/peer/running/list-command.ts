@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { findPeer, requirePeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
 import { endsTheWait, hasFailed, isGone, pathOf, wantsNothing } from '../../../peer/control/completion.ts';
-import { lacksInWords } from '../../../peer/control/left-out.ts';
+import { isIncomplete, lacksInWords } from '../../../peer/control/left-out.ts';
 import { listedEntries, presentVersions, withCopies } from '../../../peer/control/listed-entries.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { machineFolder } from '../../../peer/control/peer-folder.ts';
@@ -16,6 +16,7 @@ import { busyLines, followingLines, followingState } from '../following/listed-f
 import { deliveryCount, deliveryLines, deliveryState, handInLines } from '../send/delivery-lines.ts';
 import { shortSha1 } from '../short-sha1.ts';
 import { keptNews } from '../view/kept-lines.ts';
+import { missingManifest } from '../view/missing-manifest.ts';
 import { stallLine } from '../view/stall-news.ts';
 import { takenNews } from '../view/taken-lines.ts';
 import { stateWord } from '../view/transfer-lines.ts';
@@ -116,6 +117,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
 function lackLines(content: ContentStatus): string[] {
   const lacks = lacksInWords(content.lacks);
   const path = shownPath(pathOf(content));
+  if (content.isManifestMissing) return [missingManifest(path)];
   return lacks ? [`${content.isShared ? `each copy of ${path}` : path} ${lacks}`] : [];
 }
 
@@ -139,7 +141,8 @@ function rowsOf(all: readonly Listed[]): Row[] {
 /** @param isPublic whether any process offers its path to everybody */
 function stateOf(content: ContentStatus, isPublic: boolean): string {
   const word = stateWord({ state: content.state, isPrivate: content.isPrivate && !isPublic && !content.publicIn });
-  return followingState(content) ?? deliveryState(content) ?? (isGone(content) ? 'moved' : word);
+  const shortfall = content.state === 'seeding' && isIncomplete(content) ? 'incomplete' : undefined;
+  return followingState(content) ?? deliveryState(content) ?? shortfall ?? (isGone(content) ? 'moved' : word);
 }
 
 /** Returns a cell with the different texts of a path that is both shared and sent. */

@@ -2,6 +2,7 @@
 // lacks them. The command's wait sees the same machines through all tries.
 
 import type { DeliveryTries, TryOptions } from '../../../peer/control/deliveries/delivery-tries.ts';
+import { hasAllBytes } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
 import type { SentContent } from './machine-lines.ts';
@@ -60,6 +61,6 @@ export class DeliveredPath {
 /** The next try may still reach a machine that the last one could not supply. */
 function stillWaiting(machine: MachineStatus): MachineStatus {
   const { stall: _, ...rest } = machine;
-  if (machine.state === 'done' || machine.state === 'declined') return machine;
+  if (hasAllBytes(machine) || machine.state === 'declined') return machine;
   return { ...rest, state: 'downloading', bytesPerSecond: 0, reason: null };
 }

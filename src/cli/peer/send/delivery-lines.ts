@@ -11,6 +11,7 @@ const STATE_WORDS: Readonly<Record<DeliverySummary['state'], string>> = {
   open: 'sending',
   held: 'held',
   complete: 'sent',
+  incomplete: 'incomplete',
   declined: 'declined',
   expired: 'expired',
   withdrawn: 'withdrawn',
@@ -95,6 +96,7 @@ function outlook(delivery: DeliverySummary): string {
   const { state, until } = delivery;
   if (isEverywhere(delivery) || delivery.awaited) return '';
   if (state === 'open') return until === null ? '' : `; the delivery lasts until ${localMinute(until)}`;
+  if (state === 'incomplete') return '; send it again once that is solved';
   return state === 'held' ? '; nothing is offered now' : '; the delivery has ended, so send again to reach the others';
 }
 

@@ -1,14 +1,20 @@
-import { firstPaths } from '../../../peer/control/left-out.ts';
+import { firstPaths, groupLeftOut, isMissing } from '../../../peer/control/left-out.ts';
 import type { LeftOut } from '../../../peer/control/peer-control.ts';
 import { CommandError } from '../../command-error.ts';
+import { formatCommand } from '../../terminal/format-command.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 
-/** The files that one command has left out because they changed. It delivers the others, and then fails. */
+/** With more paths than this, the advice leaves the pattern to the user. */
+const MAX_PATTERNS = 5;
+/** Characters that mean something in a pattern, or cannot be typed. */
+const NOT_LITERAL = /[*[\]\\\p{Cc}\ufffd]| $/gu;
+
+/** What one command has left out. It delivers the rest, and then fails if anything is missing. */
 export class LeftOutFiles {
   /** By the path of their folder. */
-  readonly #byFolder = new Map<string, string[]>();
+  readonly #byFolder = new Map<string, readonly LeftOut[]>();
   readonly #view: TransferView;
 
   constructor(view: TransferView) {
@@ -19,16 +25,34 @@ export class LeftOutFiles {
   tell(folder: string, content: { readonly skipped: readonly string[]; readonly leftOut: readonly LeftOut[] }): void {
     const changed = content.leftOut.filter(({ reason }) => reason === 'changed');
     tellLeftOut(folder, this.#byFolder.has(folder) ? { skipped: [], leftOut: changed } : content, this.#view);
-    const paths = changed.map(({ path }) => path);
-    this.#byFolder.set(folder, paths);
+    this.#byFolder.set(folder, content.leftOut);
   }
 
-  /** @throws {CommandError} CHANGED */
-  requireNone(): void {
-    const folders = [...this.#byFolder].filter(([, paths]) => paths.length > 0);
-    if (folders.length === 0) return;
-    const named = folders.map(([folder, paths]) => `${firstPaths(paths)} in ${shownPath(folder)}`).join('; ');
-    const advice = 'run the command again when no program is writing there';
-    throw new CommandError('CHANGED', `some files changed or vanished, and were left out: ${named}; ${advice}`);
+  /** @throws as `requireNoneMissing` */
+  requireNoneMissing(): void {
+    requireNoneMissing(this.#byFolder);
   }
+}
+
+/**
+ * @param byFolder what is left out, by the path of its folder
+ * @throws {CommandError} INCOMPLETE
+ */
+export function requireNoneMissing(byFolder: ReadonlyMap<string, readonly LeftOut[]>): void {
+  const lines: string[] = [];
+  const paths: string[] = [];
+  for (const [folder, leftOut] of byFolder) {
+    for (const group of groupLeftOut(leftOut.filter(isMissing))) {
+      lines.push(`missing from ${shownPath(folder)}: ${firstPaths(group.paths, group.count)}; ${group.why}`);
+    }
+    for (const each of leftOut) if (isMissing(each)) paths.push(each.path);
+  }
+  if (lines.length === 0) return;
+  const advice = `If you do not need them, add ${exclusionsOf(paths)}; an update then deletes the receivers' earlier copies.`;
+  throw Object.assign(new CommandError('INCOMPLETE', [...lines, advice].join('. ')), { lines: [...lines, advice] });
+}
+
+function exclusionsOf(paths: readonly string[]): string {
+  if (paths.length > MAX_PATTERNS) return '--exclude PATTERN';
+  return formatCommand([...new Set(paths)].flatMap((path) => ['--exclude', `/${path.replace(NOT_LITERAL, '?')}`]));
 }

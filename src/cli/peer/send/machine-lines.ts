@@ -36,7 +36,8 @@ const RANKS: Readonly<Record<MachineStatus['state'], number>> = {
   asked: 1,
   silent: 2,
   downloading: 3,
-  done: 4,
+  incomplete: 4,
+  done: 5,
 };
 
 const COLUMNS: readonly Column<MachineRow>[] = [
@@ -81,6 +82,7 @@ export function finalLines(machines: readonly MachineRow[]): string[] {
     if (state === 'done') {
       return `${called} has ${count === 1 ? content.name : `all ${count}`}${reason === null ? '' : ` (${withoutCodes(reason)})`}`;
     }
+    if (state === 'incomplete') return `${called} has only part of ${content.name}: ${stateInWords(row)}`;
     const others = missing > 1 ? ` and ${missing - 1} more` : '';
     const why = state === 'downloading' && !row.stall ? `it has ${percent(row)}` : stateText(row, row.size);
     return `${called} does not have ${content.name}${others}: ${why}`;
@@ -122,7 +124,7 @@ function countLine(machines: readonly MachineRow[]): string {
 }
 
 function rowText(row: MachineRow): string {
-  const isAboutOne = row.count > 1 && rankOf(row) <= RANKS.asked;
+  const isAboutOne = row.count > 1 && (rankOf(row) <= RANKS.asked || row.state === 'incomplete');
   return `${isAboutOne ? `${row.content.name}: ` : ''}${stateText(row, row.size)}`;
 }
 

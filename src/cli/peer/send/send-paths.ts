@@ -37,7 +37,7 @@ export async function sendPaths(
   await withSourcePeer(options, command, key, (source) => sendAll(resolved, source, options));
 }
 
-/** @throws {CommandError} INTERRUPTED, CHANGED; as `allOrReport` and `SendToMachines.everywhere` */
+/** @throws {CommandError} INTERRUPTED, INCOMPLETE; as `allOrReport` and `SendToMachines.everywhere` */
 async function sendAll(paths: readonly string[], source: SourcePeer, options: SendOptions): Promise<void> {
   const { isOwn, peer, view, signal, signalled } = source;
   const machines = isOwn ? new SendToMachines(peer, view, options.json === true) : undefined;
@@ -70,7 +70,7 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
       await Promise.race([arrived, nothingIsShared(peer, machines), ...(questions ? [questions.unanswerable] : [])]);
     } else if (last) await tellHandedOver(last, view, source.to);
     if (failure) throw failure;
-    leftOut.requireNone();
+    leftOut.requireNoneMissing();
   } finally {
     questions?.close();
     machines?.close();

@@ -128,9 +128,9 @@ export class SendToMachines {
   }
 
   /**
-   * Resolves when every machine has all contents.
-   * @throws {CommandError} NOT_EVERYWHERE if the others are complete and some machine declined, stopped or is silent;
-   * TIMED_OUT; INTERRUPTED as soon as `signalled` resolves
+   * Resolves when every machine has all contents. The caller reports the files that these could not include.
+   * @throws {CommandError} NOT_EVERYWHERE if the others are complete and some machine declined, stopped, is silent or
+   * could not create something; TIMED_OUT; INTERRUPTED as soon as `signalled` resolves
    */
   async everywhere(signalled: Promise<unknown>, timeoutMs: number | undefined): Promise<void> {
     const { deliveries } = this.#peer;
@@ -144,6 +144,7 @@ export class SendToMachines {
       process.off('exit', failAtExit);
     } catch (error) {
       if (!(error instanceof NotEverywhereError) || error.total === 0) throw error;
+      if (error.missing.every(lacksOnlyFiles)) return;
       this.#isMistake = error.missing.length === error.total && error.missing.every(({ mistake }) => mistake);
       throw this.#isMistake ? mistaken(error, this.#missed) : withLines(error);
     } finally {
@@ -295,6 +296,7 @@ export class SendToMachines {
     else if (state === 'asked' && this.showsCodes) this.#view.hint(askedLine(machine.name, name, code));
     else if (this.#purpose === 'wait' && !(needsUpgrade && this.#isWorthAWarning)) return;
     else if (state === 'done') this.#view.hint(`${called} ${this.#purpose === 'follow' ? 'follows' : 'has'} ${name}`);
+    else if (state === 'incomplete') this.#view.warn(`${called} has only part of ${name}: ${stateText(machine, size)}`);
     else if (state === 'paused' || state === 'declined') {
       this.#view.warn(
         `${called} does not ${this.#purpose === 'follow' ? 'follow' : 'have'} ${name}: ${stateText(machine, size)}`,
@@ -339,6 +341,10 @@ function mistaken({ missing, code }: NotEverywhereError, told: ReadonlySet<strin
   return Object.assign(new CommandError(code, lines.join('; ')), { lines: isTold ? ['nothing was sent'] : lines });
 }
 
+function lacksOnlyFiles({ state, lacks = [] }: MachineStatus): boolean {
+  return state === 'incomplete' && lacks.every(({ what }) => what === 'file');
+}
+
 /** Returns an error with one line for each download that is not complete. */
 function withLines({ missing, total, code }: NotEverywhereError<MachineDownload>): CommandError {
   const message = `${missing.length} of ${total} downloads are not complete:`;
@@ -352,5 +358,8 @@ function withLines({ missing, total, code }: NotEverywhereError<MachineDownload>
       ]
     : [];
   const again = missing.some(({ state }) => state === 'paused') ? ['Once that is solved, run this command again.'] : [];
-  return Object.assign(new CommandError(code, message), { lines: [message, ...lines, ...again, ...hint] });
+  const unstored = missing.some((each) => each.state === 'incomplete' && !lacksOnlyFiles(each))
+    ? ['To retry the links, add --update. To leave out what a machine cannot store, add --exclude PATTERN.']
+    : [];
+  return Object.assign(new CommandError(code, message), { lines: [message, ...lines, ...again, ...unstored, ...hint] });
 }

@@ -1,4 +1,5 @@
 import { pathOf } from '../../../peer/control/completion.ts';
+import { isIncomplete } from '../../../peer/control/left-out.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import type { UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
@@ -52,7 +53,8 @@ export class PeerNews {
       const line = `${replacedFiles(replaced.files)} of ${path} ${replaced.files === 1 ? 'is' : 'are'} kept in ${replaced.folder}`;
       this.#print(() => line, { event: 'replaced', id, sha1, path, ...replaced });
     }
-    const text = isManifestMissing ? `${missingManifest(path)}.` : `${path} (${formatBytes(bytes)}) has arrived.`;
+    const outcome = isIncomplete(content) ? 'has arrived, but is incomplete' : 'has arrived';
+    const text = isManifestMissing ? `${missingManifest(path)}.` : `${path} (${formatBytes(bytes)}) ${outcome}.`;
     this.#print(() => text, { event: 'arrived', id, sha1, name, bytes, path, isManifestMissing, notCopied, lacks });
     if (!this.#json) for (const line of notCopiedLines(path, content)) this.#print(() => line, {});
   }

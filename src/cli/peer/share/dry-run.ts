@@ -16,6 +16,7 @@ import { formatBytes } from '../../terminal/table.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
 import { readKeptOptions } from '../running/kept-options.ts';
 import { dataOfPeer } from '../running/peer-data.ts';
+import { requireNoneMissing } from '../send/left-out-files.ts';
 import { defaultDownloadFolders } from '../serve/download-folders.ts';
 import type { PathScans, SourceOptions } from './path-scans.ts';
 
@@ -37,7 +38,7 @@ interface Preview {
   readonly leftOut: readonly LeftOut[];
 }
 
-/** @throws as `allOrReport` and `findPeer` */
+/** @throws as `allOrReport`, `findPeer` and `requireNoneMissing` */
 export async function printPreviews(paths: readonly string[], scans: PathScans, isSent: boolean): Promise<void> {
   const data = await dataOfPeer(scans.options);
   const peer = (await findPeer(data))?.peer;
@@ -62,6 +63,7 @@ async function printAll(
     savedAs === null || isShared ? [] : { folder, savedAs, sentBy },
   );
   const inbox = { folders, downloads };
+  const leftOut = new Map<string, readonly LeftOut[]>();
   const jobs = paths.map((path) => async () => {
     const own = listed.filter((each) => each.isShared && pathOf(each) === path);
     const earlier = own.findLast(({ sentBy }) => (sentBy !== undefined) === isSent);
@@ -73,11 +75,13 @@ async function printAll(
       to: options.to ?? [],
       ...(await filesOf(path, scans, inbox, earlier && (await namesIn(peer!, earlier.sha1)))),
     };
+    leftOut.set(path, preview.leftOut);
     if (json) printJson(asEvent(preview));
     else for (const line of asLines(preview, options)) printLine(line);
   });
   await allOrReport(jobs, (error) => printFailure(error, json), 1);
   if (!json) printLine(`Nothing was ${isSent ? 'sent' : 'shared'}, because of --dry-run.`);
+  requireNoneMissing(leftOut);
 }
 
 async function downloadFoldersOf(data: string | undefined): Promise<string[]> {

@@ -12,7 +12,7 @@ import { pathOf } from '../../../peer/control/completion.ts';
 import { DeliveryTries, type TryOptions } from '../../../peer/control/deliveries/delivery-tries.ts';
 import { withCopies } from '../../../peer/control/listed-entries.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { ContentStatus, Delivery, SharedContent } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus, Delivery, LeftOut, SharedContent } from '../../../peer/control/peer-control.ts';
 import { peerFolder, realFolder } from '../../../peer/control/peer-folder.ts';
 import { withWebSeed } from '../../../peer/control/served-content.ts';
 import { systemReason } from '../../../runtime/files/file-problem.ts';
@@ -27,7 +27,7 @@ import { formatBytes } from '../../terminal/table.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { PIPE } from '../pipe.ts';
 import { withPrivateFolder } from '../private-folder.ts';
-import { LeftOutFiles } from '../send/left-out-files.ts';
+import { LeftOutFiles, requireNoneMissing } from '../send/left-out-files.ts';
 import { refuseSameNames } from '../send/same-names.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
 import { tellHandedOver } from '../send/silent-machines.ts';
@@ -100,7 +100,7 @@ async function run(
   });
 }
 
-/** @throws {CommandError} INTERRUPTED, CHANGED; as `allOrReport` and `SendToMachines.everywhere` */
+/** @throws {CommandError} INTERRUPTED, INCOMPLETE; as `allOrReport` and `SendToMachines.everywhere` */
 async function shareAll(paths: readonly string[], sharing: Sharing): Promise<void> {
   const { isOwn, peer, view, options, machines, signal, signalled } = sharing;
   const versions = isOwn && options.watch ? await showVersions(peer, view, options) : undefined;
@@ -154,7 +154,14 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
     await Promise.race([ended, nothingIsShared(peer, machines)]).finally(() => served.abort());
   } else await trackers?.first();
   if (failure) throw failure;
-  leftOut.requireNone();
+  if (isOwn && options.watch) requireNoneMissing(leftOutNow(peer));
+  else leftOut.requireNoneMissing();
+}
+
+/** Returns what the latest version of each watched path leaves out. */
+function leftOutNow(peer: LocalPeer): Map<string, LeftOut[]> {
+  const latest = peer.contents.filter(({ sha1, following }) => following?.sha1 === sha1);
+  return new Map(latest.map((content) => [pathOf(content), content.following!.leftOut as LeftOut[]]));
 }
 
 /** @param before the peer's contents before this command */

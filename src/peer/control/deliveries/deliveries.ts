@@ -283,7 +283,7 @@ export class Deliveries {
 
   /** Returns whether a machine lacks the content of a delivery, and has not declined it. */
   isStillNeeded(sha1: string): boolean {
-    return this.status(sha1).machines.some(({ state }) => state !== 'done' && state !== 'declined');
+    return this.status(sha1).machines.some(({ state }) => !['done', 'incomplete', 'declined'].includes(state));
   }
 
   /** Also for a delivery that has ended. */

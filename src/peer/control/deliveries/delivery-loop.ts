@@ -21,7 +21,7 @@ import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
 import { type DeliveryEnd, type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
 import { shownTargets, statusOfRow, tally, tallyOfLaterClass, withoutRun, withoutSource } from './delivery-summary.ts';
-import { type DeliveryStatus, DeliveryWait } from './delivery-wait.ts';
+import { type DeliveryStatus, DeliveryWait, hasAllBytes } from './delivery-wait.ts';
 import { type Latecomers, latecomersAmong, NO_LATECOMERS, stillAwaited, withoutForgotten } from './latecomers.ts';
 import type { OpenDelivery } from './more-targets.ts';
 import { pinnedRecord } from './pinned-record.ts';
@@ -436,10 +436,12 @@ export class DeliveryLoop {
   #summarize(machines: readonly MachineStatus[]): DeliverySummary {
     const { to, mode, until, signed, answer, isLaterClass } = this.#wanted;
     const replaces = signed?.replaces !== undefined && { replaces: signed.replaces };
-    const state = 'end' in this.#state ? this.#state.end : this.#state.name;
+    const phase = 'end' in this.#state ? this.#state.end : this.#state.name;
+    const isSettled = phase === 'complete' || phase === 'declined';
+    const state = isSettled && machines.some((each) => each.state === 'incomplete') ? 'incomplete' : phase;
     const counted = isLaterClass ? tallyOfLaterClass(machines) : tally(machines);
     const answered = answer && { answerTo: answer.handOut, isUnchanged: answer.isUnchanged };
-    const summary = {
+    const summary: DeliverySummary = {
       ...shownTargets(to, this.lines),
       ...replaces,
       ...answered,
@@ -456,7 +458,7 @@ export class DeliveryLoop {
 
 /** Returns undefined while a machine may still get it. */
 function endOf(machines: readonly MachineStatus[]): DeliveryEnd | undefined {
-  const lacking = machines.filter(({ state }) => state !== 'done');
+  const lacking = machines.filter((machine) => !hasAllBytes(machine));
   if (machines.length === 0 || lacking.some(({ state }) => state !== 'declined')) return undefined;
   return lacking.length === 0 ? 'complete' : 'declined';
 }

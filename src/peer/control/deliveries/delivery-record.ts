@@ -12,7 +12,7 @@ import type { Latecomers } from './latecomers.ts';
 /** A record of a later format is left alone. `migrations/` converts the earlier ones. */
 export const RECORD_FORMAT = 2;
 
-export type DeliveryEnd = Exclude<DeliverySummary['state'], 'open' | 'held'>;
+export type DeliveryEnd = Exclude<DeliverySummary['state'], 'open' | 'held' | 'incomplete'>;
 
 /** It contains no key and no pass. */
 export interface DeliveryRecord {

@@ -102,7 +102,6 @@ function termsOf(order: DeliveryOrder, { peer, content, record }: RunOptions) {
     answer: async (report: Report) => await others?.answer(report),
     judge(report: Report): Report {
       const counted = judged(others?.heard(report) ?? report, mode);
-      // Files that were left out are no fault of the machine. The command fails for them with CHANGED.
       return report.state === 'done' ? { ...counted, lacks: lacksOf({ info, notCopied: report.lacks }) } : counted;
     },
   };

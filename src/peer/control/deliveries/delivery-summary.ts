@@ -1,15 +1,16 @@
 // What the user reads about the machines of a delivery. Commands and pages show the same words.
 
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
-import { lacksInWords } from '../../base/lacks.ts';
+import { isIncomplete, lacksInWords } from '../../base/lacks.ts';
 import type { Recipient } from '../../sending/recipient-row.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import { isAddress, shownTarget } from '../../sending/targets.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
-import { isRemembered } from './delivery-wait.ts';
+import { hasAllBytes, isRemembered } from './delivery-wait.ts';
 
 export function statusOfRow({ host, reason, ...machine }: Recipient): MachineStatus {
-  return { ...machine, host: host ?? null, reason: reason ?? null };
+  const state = machine.state === 'done' && isIncomplete(machine) ? 'incomplete' : machine.state;
+  return { ...machine, state, host: host ?? null, reason: reason ?? null };
 }
 
 export function shownTargets(
@@ -57,10 +58,10 @@ export function stateInWords(machine: MachineStatus): string {
       return reason === null ? 'its user declined' : `declined: ${reason}`;
     case 'paused':
       return reason === null ? 'paused by its user' : `stopped: ${reason}`;
-    case 'done': {
-      const word = machine.lacks ? 'arrived in part' : 'complete';
-      return reason === null ? word : `${word} (${reason})`;
-    }
+    case 'done':
+      return reason === null ? 'complete' : `complete (${reason})`;
+    case 'incomplete':
+      return `its copy ${lacksInWords(machine.lacks)}`;
     case 'downloading':
       return stall ? `waiting: ${withoutCodes(stall.message)}` : 'it is downloading';
   }
@@ -68,12 +69,10 @@ export function stateInWords(machine: MachineStatus): string {
 
 /** Returns what the sender may not expect of a served machine. Each text continues a sentence after its name. */
 export function remarksOn(machine: MachineStatus): string[] {
-  const { state, savedAs = '', isBeside, edits, replacedSource } = machine;
-  if (state !== 'done') return [];
+  const { savedAs = '', isBeside, edits, replacedSource } = machine;
+  if (!hasAllBytes(machine)) return [];
   const files = (count: number) => `${count} edited ${count === 1 ? 'file' : 'files'}`;
-  const lacks = lacksInWords(machine.lacks);
   return [
-    ...(lacks ? [lacks] : []),
     ...(replacedSource ? [`replaced your delivery of ${withoutCodes(replacedSource)}`] : []),
     ...(isBeside ? [`saved it as ${shownName(savedAs)}`] : []),
     ...(edits?.kept ? [`kept ${files(edits.kept)} in place`] : []),
@@ -92,10 +91,10 @@ export function withoutRun(machines: readonly MachineStatus[], reason: string): 
  */
 export function withoutSource(machines: readonly MachineStatus[], problem: string | undefined): MachineStatus[] {
   const reason = problem === undefined ? 'the sender has paused it' : `the sender cannot supply it: ${problem}`;
-  const hasOtherSource = machines.some(({ state }) => state === 'done');
+  const hasOtherSource = machines.some(hasAllBytes);
   return machines.map((machine) => {
     const { stall, ...rest } = machine;
-    if (['done', 'declined', 'paused'].includes(machine.state)) return machine;
+    if (hasAllBytes(machine) || ['declined', 'paused'].includes(machine.state)) return machine;
     if (problem !== undefined && !hasOtherSource) return { ...rest, state: 'paused', bytesPerSecond: 0, reason };
     if (!stall || machine.state !== 'downloading') return machine;
     return { ...rest, reason, stall: { ...stall, code: 'SENDER_STOPPED', message: reason } };

@@ -5,6 +5,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
+import { lacksInWords } from '../../base/lacks.ts';
 import { STALL_MS } from '../../content/stall.ts';
 import { isAbsentId } from '../../discovery/machine-ids.ts';
 import type { Delivery, MachineStatus, WaitOptions } from '../peer-control.ts';
@@ -24,7 +25,9 @@ export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> e
   readonly total: number;
 
   constructor(missing: readonly Machine[], total: number) {
-    const names = missing.map(({ name, state, reason }) => `${name} (${reason ?? state})`).join(', ');
+    const names = missing
+      .map(({ name, state, reason, lacks }) => `${name} (${lacksInWords(lacks) ?? reason ?? state})`)
+      .join(', ');
     super(
       'NOT_EVERYWHERE',
       total === 0 ? NOBODY : `${missing.length} of ${total} downloads are not complete: ${names}`,
@@ -40,6 +43,11 @@ export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> e
  */
 export function isRemembered({ id }: MachineStatus): boolean {
   return isAbsentId(id);
+}
+
+/** Returns whether a machine has all that the delivery contains, as far as its disk can store it. */
+export function hasAllBytes({ state }: Pick<MachineStatus, 'state'>): boolean {
+  return state === 'done' || state === 'incomplete';
 }
 
 export interface DeliveryStatus<Machine extends MachineStatus = MachineStatus> {
@@ -64,7 +72,7 @@ export function delivery(source: DeliverySource, scope: Scope): Delivery {
 
 /**
  * Resolves when every machine is done.
- * @throws {NotEverywhereError} if the others are complete and some machine declined, stopped or is silent
+ * @throws {NotEverywhereError} if the others are complete and some machine declined, stopped, is silent or lacks something
  * @throws {PeerError} TIMED_OUT if no machine has made progress for `timeoutMs`
  */
 export async function everywhere<Machine extends MachineStatus>(
@@ -126,6 +134,7 @@ const PLAIN_REASONS = {
   declined: 'its user declined',
   downloading: 'it receives nothing',
   paused: 'paused by its user',
+  incomplete: 'its copy is incomplete',
 };
 
 function obstacles(all: readonly MachineStatus[]): string {
@@ -157,7 +166,7 @@ class DeliveryTimeout {
   /** Must be called with every change of the machines. */
   hasPassed(all: readonly MachineStatus[], nowMs: number): boolean {
     const bytesDone = all.reduce((sum, each) => sum + each.bytesDone, 0);
-    const accepted = all.filter(({ state }) => state === 'downloading' || state === 'done').length;
+    const accepted = all.filter((each) => each.state === 'downloading' || hasAllBytes(each)).length;
     const downloading = all.filter(({ state }) => state === 'downloading');
     // A speed is an average that outlasts the data, so only a limit that cannot wait for a stall relies on it.
     const isShort = this.#timeoutMs < STALL_MS;

@@ -2,7 +2,7 @@
 
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { type Lack, lacksFiles, lacksInWords } from '../../base/lacks.ts';
+import { type Lack, lacksInWords } from '../../base/lacks.ts';
 import { pathOf } from '../completion.ts';
 import { type Answerer, type Collection, type HandInState, hasArrived, stateOf } from './hand-ins.ts';
 
@@ -60,8 +60,8 @@ export function countOf({ handOut, label, answerers }: Collection): HandInCount 
 }
 
 function reasonOf(state: keyof typeof REASONS, handIns: Answerer['handIns']): string {
-  const lacks = handIns.map(({ content }) => content?.lacks).find(lacksFiles);
-  return state === 'incomplete' && lacks ? `its answer ${lacksInWords(lacks)}` : REASONS[state];
+  const lacks = handIns.map(({ content }) => lacksInWords(content?.lacks)).find(Boolean);
+  return state === 'incomplete' && lacks ? `its answer ${lacks}` : REASONS[state];
 }
 
 /** By machine. */

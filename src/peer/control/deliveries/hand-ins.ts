@@ -4,7 +4,7 @@
 // hand-out to a group with its machine. Without such a hand-out, it counts for the labels of that machine.
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
-import { lacksFiles } from '../../base/lacks.ts';
+import { isIncomplete } from '../../base/lacks.ts';
 import type { HandOut } from '../../content/signing/hand-outs.ts';
 import { absentIdOf, absentOf, type Likeness } from '../../discovery/machine-ids.ts';
 import type { UndecidedOffer } from '../../sending/received-offer.ts';
@@ -91,7 +91,7 @@ export function stateOf(answerer: Answerer, login?: string): { state: HandInStat
   if (handIns.some(({ content }) => !content)) return { state: 'offered' };
   // The file that has arrived may be only a draft, or one of several.
   if (!handIns.every(({ content }) => hasArrived(content!))) return { state: 'incomplete' };
-  if (handIns.some(({ content }) => lacksFiles(content!.lacks))) return { state: 'incomplete' };
+  if (handIns.some(({ content }) => isIncomplete(content!))) return { state: 'incomplete' };
   if (handIns.every((each) => answerer.doubtful.includes(each))) return { state: 'ambiguous' };
   return { state: 'done', ...(handIns.every(({ isUnchanged }) => isUnchanged) && { isUnchanged: true }) };
 }

@@ -36,6 +36,7 @@ export function needsAttention(delivery: DeliveryView | undefined): boolean {
 export function deliveryLook(delivery: DeliveryView, isPrivate: boolean): Look {
   if (isEverywhere(delivery)) return { label: isPrivate ? 'Sent' : 'Delivered', icon: 'check', tone: 'ok' };
   if (delivery.state === 'open') return { label: isPrivate ? 'Sending' : 'Delivering', icon: 'clock', tone: 'info' };
+  if (delivery.state === 'incomplete') return { label: 'Incomplete', icon: 'warning', tone: 'warning' };
   if (delivery.state === 'held') return { label: 'On hold', icon: 'pause', tone: 'warning' };
   return { label: delivery.done === 0 ? 'Not delivered' : 'Partly delivered', icon: 'warning', tone: 'warning' };
 }
@@ -65,6 +66,8 @@ function whoStillGetsIt({ state, until, awaited }: DeliveryView): string {
       return `Machines that are off get it until ${formatMinute(until)}.`;
     case 'held':
       return 'The delivery is on hold. Click a machine that lacks it to see why.';
+    case 'incomplete':
+      return 'Some copies are incomplete. Click a machine to see what it lacks.';
     case 'expired':
       return 'The delivery has expired.';
     case 'withdrawn':

@@ -1,7 +1,7 @@
 // Describes the state of a content in words. Pure, so that it can be tested.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import { lacksFiles } from '../../../../src/peer/base/lacks.ts';
+import { isIncomplete } from '../../../../src/peer/base/lacks.ts';
 import type { Look } from '../../components/badge.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration } from '../../formatting/durations.ts';
@@ -91,7 +91,7 @@ export function stateOf(content: PeerContentView): Look {
         ? { label: 'Downloading', icon: 'download', tone: 'info' }
         : { label: 'Waiting for peers', icon: 'clock', tone: 'warning' };
     case 'seeding':
-      if (lacksFiles(content.lacks)) return { label: 'Incomplete', icon: 'warning', tone: 'warning' };
+      if (isIncomplete(content)) return { label: 'Incomplete', icon: 'warning', tone: 'warning' };
       if (content.trackerWarning) return { label: 'Tracker warns', icon: 'share', tone: 'warning' };
       if (isReceived(content))
         return { label: 'Received', icon: isOnlyPrivate(content) ? 'lock' : 'share', tone: 'ok' };

@@ -50,7 +50,7 @@ export function TroubleBanner({ content }: { content: ReadonlySignal<PeerContent
   }
   if (content.value.isManifestMissing) {
     return (
-      <Banner tone="warning" title="The copy is not exact">
+      <Banner tone="warning" title="The copy is incomplete">
         All bytes are there, but no peer supplied the modes, times, links and empty folders. Download it again while its
         publisher is running.
       </Banner>

@@ -1,7 +1,7 @@
 // All answers to one hand-out, and the other classes that have got the same path.
 
 import type { AnswersView } from '../../../../src/api/peer/delivery-schemas.ts';
-import { lacksFiles, lacksInWords } from '../../../../src/peer/base/lacks.ts';
+import { isIncomplete, lacksInWords } from '../../../../src/peer/base/lacks.ts';
 import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { getJson, withToken } from '../../api/api-client.ts';
 import { useResource } from '../../api/use-resource.ts';
@@ -112,7 +112,7 @@ function Item({ answer: { id, path, namesHandOut, earlierIn, lacks } }: { answer
 }
 
 function State({ answer: { hasArrived, isUnchanged, size, lacks } }: { answer: Answer }) {
-  const isComplete = hasArrived && !lacksFiles(lacks);
+  const isComplete = hasArrived && !isIncomplete({ lacks });
   if (isComplete && !isUnchanged && size !== 0) {
     return (
       <Badge tone="ok" icon="check">

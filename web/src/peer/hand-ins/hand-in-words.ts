@@ -1,7 +1,6 @@
 // Describes received items and their hand-ins. Pure, so that it can be tested.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import { lacksInWords } from '../../../../src/peer/base/lacks.ts';
 import type { Look } from '../../components/badge.tsx';
 import { formatMinute } from '../../formatting/durations.ts';
 import { isFinished, isGone, isReceived } from '../downloads/content-words.ts';
@@ -32,14 +31,16 @@ export function goesOnlyToSenders(
 
 /** @param sent a hand-in of the item */
 export function handInLook(received: PeerContentView, sent: PeerContentView): Look {
-  const { done, missing, isUnchanged } = sent.delivery!;
+  const { state, done, missing, isUnchanged } = sent.delivery!;
   const what = sent.id === received.id ? '' : ` ${sent.name}`;
+  if (state === 'incomplete') {
+    const label = `Handed in${what}, but it is incomplete. ${received.sentBy}: ${missing[0].reason}. Repair or remove that, and hand in again.`;
+    return { label, icon: 'warning', tone: 'warning' };
+  }
   if (done === 0) {
     const why = missing[0]?.reason.replaceAll('`', '"') ?? 'looking for the machine';
     return { label: `Not yet handed in${what}. ${received.sentBy}: ${why}`, icon: 'clock', tone: 'warning' };
   }
-  const lacks = lacksInWords(sent.lacks);
-  if (lacks) return { label: `Handed in${what}, but it ${lacks}. Hand in again.`, icon: 'warning', tone: 'warning' };
   if (isUnchanged) {
     const label = `Handed in${what}, but you have changed nothing. Save your work and hand in again. If it is in another file, press “Hand in other files”.`;
     return { label, icon: 'warning', tone: 'warning' };

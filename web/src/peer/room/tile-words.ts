@@ -101,6 +101,8 @@ function recipientLook(
     case 'asked':
       if (code === undefined) return { label: 'Not accepted yet', icon: 'clock', tone: 'info' };
       return { label: 'Asked', icon: 'clock', tone: 'info', code };
+    case 'incomplete':
+      return { label: `Lacks ${recipient.lacks![0].what}s`, icon: 'warning', tone: 'warning' };
     case 'declined':
       return { label: 'Declined', icon: 'cross', tone: 'danger' };
     case 'paused':
@@ -117,8 +119,7 @@ function recipientLook(
   }
 }
 
-function arrivedLook({ edits, isBeside, lacks }: RoomRecipient, isOff: boolean): Look {
-  if (lacks) return { label: `Lacks ${lacks[0].what}s`, icon: 'warning', tone: 'warning' };
+function arrivedLook({ edits, isBeside }: RoomRecipient, isOff: boolean): Look {
   if (edits?.setAside) return { label: 'Has it, edits renamed', icon: 'info', tone: 'warning' };
   if (isBeside) return { label: 'Has it, renamed', icon: 'info', tone: 'warning' };
   return { label: isOff ? 'Has it, off' : 'Has it', icon: 'check', tone: 'ok' };

@@ -14,7 +14,7 @@ import {
 import { arrivalOf, requireWhole } from '../../../peer/control/incomplete-copy.ts';
 import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError } from '../../../peer/control/peer-error.ts';
-import { withoutSecrets } from '../../../peer/control/torrent-path.ts';
+import { isWebUrl, withoutSecrets } from '../../../peer/control/torrent-path.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { peerSettings } from '../peer-settings.ts';
@@ -41,9 +41,8 @@ export async function getInBackground(
   signal: AbortSignal,
 ): Promise<void> {
   const { withBackgroundPeer } = await import('../running/background-peer.ts');
-  view.warn(
-    `your background peer has ${withoutSecrets(text)} in this folder, so it does the work, and keeps sharing it`,
-  );
+  const sharing = isWebUrl(text) && !options.share ? '' : ', and keeps sharing it';
+  view.warn(`your background peer has ${withoutSecrets(text)} in this folder, so it does the work${sharing}`);
   await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer) => {
     const startedMs = performance.now();
     const before = await peer.list();

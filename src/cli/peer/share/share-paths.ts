@@ -25,6 +25,7 @@ import { formatCommand } from '../../terminal/format-command.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
+import { linkHost } from '../peer-options.ts';
 import { PIPE } from '../pipe.ts';
 import { withPrivateFolder } from '../private-folder.ts';
 import { LeftOutFiles, requireNoneMissing } from '../send/left-out-files.ts';
@@ -87,7 +88,7 @@ async function run(
     }
     const { Links } = options.link ? await import('../../../api/peer/links/links.ts') : {};
     const onWarning = (message: string) => view.warn(message);
-    const links = Links && new Links(peer, { host: options.host, port: options.linkPort, onWarning });
+    const links = Links && new Links(peer, { host: linkHost(options), port: options.linkPort, onWarning });
     const purpose = options.watch ? 'follow' : options.wait ? 'wait' : 'offer';
     const machines = options.to && new SendToMachines(peer, view, options.json === true, purpose);
     void checkCluster(peer, view, options);

@@ -21,10 +21,12 @@ const NO_ROUTER = { address: '192.168.1.5' };
 const NEIGHBOUR = '192.168.1.9';
 const FAR = '198.51.100.7';
 
-function laptop(t: TestContext, first: Record<string, Plugged>) {
+/** @param needsPrograms true for a system that shows its routers only through programs */
+function laptop(t: TestContext, first: Record<string, Plugged>, needsPrograms = false) {
   const { scope, clock } = testScope(t);
   let cards = first;
   let linkChanges = 0;
+  let printed = first;
   const asked: string[] = [];
   const infoOf = (address: string) => {
     const [family, netmask, bits] = address.includes(':') ? ['IPv6', 'ffff::', 64] : ['IPv4', '255.255.255.0', 24];
@@ -40,7 +42,10 @@ function laptop(t: TestContext, first: Record<string, Plugged>) {
   const machine = {
     interfaces: () => Object.fromEntries(Object.entries(cards).map(([name, { address }]) => [name, [infoOf(address)]])),
     routerTable: () => ({
-      read: () => new Map(Object.entries(cards).flatMap(([name, { router }]) => (router ? [[name, router]] : []))),
+      read: (_: unknown, runsPrograms: boolean) => {
+        if (runsPrograms || !needsPrograms) printed = cards;
+        return new Map(Object.entries(printed).flatMap(([name, { router }]) => (router ? [[name, router]] : [])));
+      },
       linkChanges: (card: string) => (card === 'wlan0' ? String(linkChanges) : ''),
       resolve: ({ host }: Router) => void asked.push(host),
     }),
@@ -100,7 +105,7 @@ test('a router that is not known yet allows nothing, and is asked until it answe
   assert.deepEqual(offered(item), EVERYWHERE);
 });
 
-test('a router that the neighbour table forgets is asked at once, and its answer changes nothing else', async (t) => {
+test('a router that the neighbour table forgets is asked immediately, and its answer changes nothing else', async (t) => {
   const { here, set, asked } = laptop(t, { wlan0: OFFICE });
   const item = here();
   const { reach } = item;
@@ -119,7 +124,7 @@ test('a VPN that takes the default route holds nothing', async (t) => {
   assert.deepEqual(offered(item), EVERYWHERE);
 });
 
-test('an item that is added before the router has answered works at once, and remembers that router', async (t) => {
+test('an item that is added before the router has answered works immediately, and remembers that router', async (t) => {
   const { here, set, renewed, restart } = laptop(t, { wlan0: UNKNOWN });
   const early = here();
   assert.deepEqual(offered(early), EVERYWHERE);
@@ -153,6 +158,13 @@ test('with only IPv6, the router counts and not the prefix', async (t) => {
   assert.equal(item.includes('2001:db8:2::9'), true);
   await set(withIpv6('2001:db8:2::5', HOTEL.router.mac));
   assert.equal(item.includes('2001:db8:2::9'), false);
+});
+
+test('what programs have printed counts no longer once the link has changed', async (t) => {
+  const { here, reconnect } = laptop(t, { wlan0: OFFICE }, true);
+  const item = here();
+  await reconnect({ wlan0: HOTEL });
+  assert.deepEqual(offered(item), NOWHERE);
 });
 
 test('each card counts for itself, and a virtual one neither holds an item nor keeps it at home', async (t) => {

@@ -14,8 +14,8 @@ import { Stay } from './stay.ts';
 export const FRESH_MS = 100;
 /** An item that is added without a network takes the one that comes within this time, as at a boot. */
 export const CONNECT_WITHIN_MS = 60_000;
-/** How often a silent router is asked for, while its network is new, and afterwards. */
-const ASK_ROUTER_MS = { early: 250, late: 10_000 };
+/** How often the system's programs are asked for the routers. Only a silent router gets a datagram then. */
+const ASK_ROUTER_MS = { unsettled: 250, silent: 10_000, known: 30_000 };
 /** Items with the same networks share one `Audience`, if it is among the latest. */
 const MAX_SHARED = 100;
 
@@ -31,7 +31,8 @@ export class PresentNetworks {
   /** Is replaced at each change, and only then. */
   #surroundings: Surroundings = { stays: [], used: [], loopbackCards: [], sinceUnixMs: 0 };
   #description: string | undefined;
-  #addresses = '';
+  /** The cards at the last look, as JSON. */
+  #cardsText = '';
   /** Only this clock includes sleep. */
   #lookedAtUnixMs: number | undefined;
   #askAtMs = Number.POSITIVE_INFINITY;
@@ -79,31 +80,31 @@ export class PresentNetworks {
     const { clock } = this.#scope;
     const unixMs = clock.unixMs();
     const isAtStart = this.#lookedAtUnixMs === undefined;
-    const hasSlept = unixMs - (this.#lookedAtUnixMs ?? unixMs) > ASLEEP_MS;
+    const gapMs = unixMs - (this.#lookedAtUnixMs ?? unixMs);
     const all = this.#machine.interfaces();
     const cards: Card[] = Object.entries(all).map(([name, addresses = []]) => ({ name, addresses }));
-    const outer = cards.filter(({ addresses }) => addresses.some(({ internal }) => !internal));
-    const addresses = JSON.stringify(outer);
-    const mayAsk = hasSlept || addresses !== this.#addresses || clock.now() >= this.#askAtMs;
+    const isOuter = ({ addresses }: Card) => addresses.some(({ internal }) => !internal);
+    const outer = cards
+      .filter(isOuter)
+      .map((card) => ({ ...card, linkChanges: this.#routers?.linkChanges(card.name) ?? '' }));
+    const cardsText = JSON.stringify(outer);
+    // Even a short sleep may have taken the machine to a network with the same addresses.
+    const mayAsk = gapMs > 2 * LOOK_MS || cardsText !== this.#cardsText || clock.now() >= this.#askAtMs;
     const routers = this.#routers?.read(outer, mayAsk);
     const stays = outer.map((card) => {
-      const facts = {
-        ...card,
-        router: routers?.get(card.name),
-        linkChanges: this.#routers?.linkChanges(card.name) ?? '',
-      };
+      const facts = { ...card, router: routers?.get(card.name) };
       const former = this.#surroundings.stays.find((stay) => stay.card.name === card.name);
-      const stay = !hasSlept && former?.continuesWith(facts, clock.now()) ? former : new Stay(facts, unixMs);
+      const stay = gapMs <= ASLEEP_MS && former?.continuesWith(facts, clock.now()) ? former : new Stay(facts, unixMs);
       stay.update(facts, clock.now(), isAtStart);
       return stay;
     });
     const usedCards = localInterfaces(this.#choice, all).map(({ card }) => card);
     const used = stays.filter(({ card }) => usedCards.includes(card.name));
-    this.#addresses = addresses;
+    this.#cardsText = cardsText;
     // A program may have taken long.
     this.#lookedAtUnixMs = clock.unixMs();
     this.#askRouters(used, mayAsk);
-    const loopbackCards = cards.filter((card) => !outer.includes(card)).map(({ name }) => name);
+    const loopbackCards = cards.filter((card) => !isOuter(card)).map(({ name }) => name);
     this.#note({ stays, used, loopbackCards, sinceUnixMs: Math.round(unixMs) });
     this.#nextLook?.cancel();
     const waitMs = used.every(({ isSettled }) => isSettled) ? LOOK_MS : FRESH_MS;
@@ -112,13 +113,11 @@ export class PresentNetworks {
 
   #askRouters(used: readonly Stay[], isDue: boolean): void {
     const silent = used.filter(({ silentRouter }) => silentRouter);
-    const isEarly = used.some(({ isSettled }) => !isSettled);
-    const waitMs = ASK_ROUTER_MS[isEarly ? 'early' : 'late'];
-    if (silent.length === 0 && !isEarly) this.#askAtMs = Number.POSITIVE_INFINITY;
-    else if (isDue || this.#askAtMs > this.#scope.clock.now() + waitMs) {
-      for (const { silentRouter, card } of silent) this.#ask(silentRouter!, card);
-      this.#askAtMs = this.#scope.clock.now() + waitMs;
-    }
+    const pace = used.some(({ isSettled }) => !isSettled) ? 'unsettled' : silent.length > 0 ? 'silent' : 'known';
+    const nextAtMs = this.#scope.clock.now() + ASK_ROUTER_MS[pace];
+    if (!isDue && this.#askAtMs <= nextAtMs) return;
+    for (const { silentRouter, card } of silent) this.#ask(silentRouter!, card);
+    this.#askAtMs = nextAtMs;
   }
 
   /** With `--host` or `--interface`, nothing leaves from another address. */

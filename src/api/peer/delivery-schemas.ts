@@ -36,11 +36,11 @@ export const DeliverySchema = z
       description: 'What is unexpected about served machines. Each text continues a sentence after the name',
     }),
     awaited: z
-      .object({ labels: z.array(z.string()), names: z.array(z.string()) })
+      .object({ labels: z.array(z.string()) })
       .optional()
       .meta({
         description:
-          'Only while it is complete or declined: who still gets it before it expires. These are any machine with one of the labels, and the named machines, which have not been seen lately',
+          'Only while it is complete or declined: any machine with one of these labels still gets it before it expires',
       }),
   })
   .meta({ id: 'Delivery' });

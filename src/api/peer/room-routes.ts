@@ -57,7 +57,7 @@ export function roomRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       url: '/api/v1/room/:id',
       schema: {
         operationId: 'forgetMachine',
-        summary: 'Forget an absent machine, so that later deliveries do not wait for it',
+        summary: 'Forget an absent machine, so that deliveries do not wait for it',
         params: RoomMachineParamsSchema,
         response: { 204: z.void(), 404: ErrorSchema },
       },

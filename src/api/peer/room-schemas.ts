@@ -34,7 +34,7 @@ const RoomMachineSchema = z
     host: z.string().nullable(),
     labels: z.array(z.string()),
     presence: z.enum(['present', 'absent', 'unknown']).meta({
-      description: '`absent`: seen in the last 8 days. `unknown`: only the delivery or the followers name it',
+      description: '`absent`: seen before, and not forgotten. `unknown`: only the delivery or the followers name it',
     }),
     version: z.string().optional().meta({ description: 'Of its program' }),
     refusal: z.string().optional().meta({ description: "Why it ignores this peer's offers: the keys differ" }),

@@ -256,11 +256,8 @@ export interface DeliverySummary {
   readonly missing: { readonly id: string; readonly name: string; readonly reason: string }[];
   /** What is unexpected about served machines. Each text continues a sentence after the name. */
   readonly remarks: { readonly id: string; readonly name: string; readonly text: string }[];
-  /**
-   * Only while it is complete or declined: who still gets it before it expires. These are any machine with one of
-   * the labels, and the named machines, which have not been seen lately.
-   */
-  readonly awaited?: { readonly labels: string[]; readonly names: string[] } | undefined;
+  /** Only while it is complete or declined: any machine with one of these labels still gets it before it expires. */
+  readonly awaited?: { readonly labels: string[] } | undefined;
 }
 
 /** Why a transfer makes no progress. The peer keeps trying. */

@@ -66,8 +66,8 @@ export interface RecipientsOptions {
   readonly isFollowed?: boolean;
   /** The next login of a served machine may belong to the next class, so it gets nothing unless the user names it. */
   readonly isForOneClass?: boolean;
-  /** Returns whether a machine that these targets include may get a line. By default, all may. */
-  readonly isWelcome?: (machine: Likeness, targets: readonly string[]) => boolean;
+  /** Returns whether a new machine that these targets include may get a line. By default, all may. */
+  readonly isWelcome?: (targets: readonly string[]) => boolean;
   /** Returns whether a target may mean a machine at this address, whose network may be the wrong one. Default: true. */
   readonly isInNetwork?: (host: string, target: string) => boolean;
 }
@@ -361,7 +361,7 @@ export class Recipients {
     if (targets.some(pinOf)) return true;
     const lines = [...this.#lines.values()];
     if (this.#options.isForOneClass && this.#isNextLogin(machine, lines)) return false;
-    return (this.#options.isWelcome?.(machine, targets) ?? true) || isAmong(machine, lines);
+    return (this.#options.isWelcome?.(targets) ?? true) || isAmong(machine, lines);
   }
 
   /** A login that answers during the search was there at the command. Peers on loopback have no card, and are no logins. */

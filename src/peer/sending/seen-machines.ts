@@ -14,8 +14,6 @@ import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, hasSameLabels, isSameAddress, type Named, sentAs } from './targets.ts';
 
-/** The term of a stored delivery. */
-export const REMEMBERED_MS = 8 * 24 * 3_600_000;
 /** Beyond this, the machines without a label that were seen longest ago are dropped. One with a label never is. */
 export const MAX_UNLABELLED = 1_000;
 const MAX_FORGOTTEN = 4_096;
@@ -61,10 +59,6 @@ export class SeenMachines {
   /** Returns the machines that are missed if they do not answer. */
   read(): SeenMachine[] {
     return (this.#load() ?? EMPTY).machines.filter(({ circle }) => circle === this.#circle);
-  }
-
-  readAll(): SeenMachine[] {
-    return this.read();
   }
 
   /** Returns the identities of the machines that the user has forgotten, and that have not answered since. */

@@ -18,7 +18,7 @@ import { runningCommands } from '../../../peer/control/running-commands.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
-import { awayFrom, namesOf } from '../send/delivery-lines.ts';
+import { namesOf } from '../send/delivery-lines.ts';
 import { inTheWayLines } from '../view/in-the-way-lines.ts';
 import { chosenEntries } from './chosen-entries.ts';
 import { finishedContents } from './finished-contents.ts';
@@ -96,8 +96,7 @@ export function removeCommand() {
         const text = filesRemain ? `removed; ${kept}` : 'removed';
         const deliveries = contents.flatMap(({ delivery }) => delivery ?? []);
         const missing = deliveries.flatMap((delivery) => delivery.missing);
-        const unreached = [...missing, ...deliveries.flatMap(awayFrom)];
-        const remark = unreached.length === 0 ? '' : `. It had not reached ${namesOf(unreached)}`;
+        const remark = missing.length === 0 ? '' : `. It had not reached ${namesOf(missing)}`;
         const copies = contents.flatMap((each) => each.copies ?? []).map(({ path }) => shownPath(path));
         const fate = id === content.sha1 ? 'are no longer shared' : 'stay shared';
         const others = copies.length === 0 ? '' : `. The same files ${fate} from ${copies.join(', ')}`;

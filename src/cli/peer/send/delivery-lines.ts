@@ -1,11 +1,14 @@
 // What `list`, `stop` and `remove` say about deliveries, and about what other machines have handed in.
 
 import { pathOf } from '../../../peer/control/completion.ts';
+import { isRemembered } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type { HandInCount } from '../../../peer/control/deliveries/hand-in-counts.ts';
 import type { ContentStatus, DeliverySummary } from '../../../peer/control/peer-control.ts';
 import { localMinute } from '../../../runtime/text/local-time.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { shownPath } from '../../terminal/output.ts';
+
+export const FORGET_HINT = 'If a machine will not return, run `swarmkeeper machines --forget NAME`.';
 
 const STATE_WORDS: Readonly<Record<DeliverySummary['state'], string>> = {
   open: 'sending',
@@ -47,17 +50,10 @@ export function deliveryLines(content: ContentStatus): string[] {
   const { delivery } = content;
   if (!delivery) return [];
   const remarks = delivery.remarks.map(({ name, text }) => ({ name, reason: text }));
-  const away = awayFrom(delivery);
-  if (isEverywhere(delivery) && remarks.length + away.length === 0) return [];
+  if (isEverywhere(delivery) && remarks.length === 0) return [];
+  const hint = delivery.state === 'open' && delivery.missing.some(isRemembered) ? [`  ${FORGET_HINT}`] : [];
   const heading = `${shownPath(pathOf(content))}: ${countText(delivery)}${outlook(delivery)}`;
-  return [heading, ...byReason([...delivery.missing, ...away, ...remarks])];
-}
-
-/** Returns the known machines that do not count, because they have long been off. */
-export function awayFrom({ awaited, until }: DeliverySummary): { name: string; reason: string }[] {
-  if (!awaited || until === null) return [];
-  const reason = `not seen lately; it waits for them until ${localMinute(until)}`;
-  return awaited.names.map((name) => ({ name, reason }));
+  return [heading, ...byReason([...delivery.missing, ...remarks]), ...hint];
 }
 
 export function handInLines({

@@ -15,6 +15,7 @@ import { tellFailure } from '../all-or-report.ts';
 import type { SourcePeer } from '../source-peer.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { DeliveredPath, type Retry } from './delivered-path.ts';
+import { FORGET_HINT } from './delivery-lines.ts';
 import {
   finalLines,
   keptLines,
@@ -352,10 +353,7 @@ function withLines({ missing, total, code }: NotEverywhereError<MachineDownload>
     (each) => `${shownName(each.name)}: ${each.content.name}: ${stateText(each, each.content.size)}`,
   );
   const hint = missing.some(isRemembered)
-    ? [
-        'With --background, a machine that is off gets it when it returns.',
-        'If a machine will not return, run `swarmkeeper machines --forget NAME`.',
-      ]
+    ? ['With --background, a machine that is off gets it when it returns.', FORGET_HINT]
     : [];
   const again = missing.some(({ state }) => state === 'paused') ? ['Once that is solved, run this command again.'] : [];
   const unstored = missing.some((each) => each.state === 'incomplete' && !lacksOnlyFiles(each))

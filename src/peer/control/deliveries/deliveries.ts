@@ -16,7 +16,7 @@ import type { ContentOffers, ContentOffersOptions } from '../../sending/content-
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
 import { upgradeReasonOf } from '../../sending/other-protocol.ts';
-import { circleOf, REMEMBERED_MS, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
+import { circleOf, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
 import { coversTarget } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import type { Peer } from '../peer.ts';
@@ -25,7 +25,7 @@ import { closedError, PeerError, unknownContent } from '../peer-error.ts';
 import { absentFollowers, foreignFollowers } from './absent-followers.ts';
 import { DeliveredHandOuts, type HandOutChoices } from './delivered-hand-outs.ts';
 import type { Command, DeliveryLoop } from './delivery-loop.ts';
-import { type DeliveryOrder, type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
+import { type DeliveryOrder, type DeliveryRecord, LIFETIME_MS, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
 import { ofOtherEntries, withOrders } from './equal-paths.ts';
@@ -34,8 +34,6 @@ import { pinnedRecord } from './pinned-record.ts';
 import { seenFileIn } from './remembered-machines.ts';
 import type { RoomDelivery } from './room.ts';
 
-/** A stored delivery waits for a machine as long as a label would miss it. */
-const LIFETIME_MS = REMEMBERED_MS;
 /** The paths of one command follow each other within this time. */
 const SAME_COMMAND_MS = 1_000;
 
@@ -153,7 +151,7 @@ export class Deliveries {
   knownBefore(): readonly SeenMachine[] {
     const last = this.#lastCommand;
     if (last && this.#scope.clock.now() - last.atMs < SAME_COMMAND_MS) return last.known;
-    return this.#jobs ? (this.#seen?.readAll() ?? []) : [];
+    return this.#jobs ? this.remembered() : [];
   }
 
   /**
@@ -205,7 +203,7 @@ export class Deliveries {
       const { signDelivery } = await import('./delivered-version.ts');
       const { withEarlierTargets } = await import('./more-targets.ts');
       const ofHandOut = await this.handOuts.note(content, record, { again, series, answeredItem });
-      const seen = this.#seen?.readAll() ?? [];
+      const seen = this.remembered();
       const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order);
       const signedOthers: DeliveryOrder[] = [];
       for (const order of others.toReversed()) signedOthers.unshift({ ...order, entryId, signed: await sign(order) });
@@ -358,7 +356,7 @@ export class Deliveries {
     return machines.map(asNearby).sort((a, b) => compareNames(a.name, b.name) || compareNames(a.host, b.host));
   }
 
-  /** Returns the machines that any command of the user has seen lately. It asks nobody. */
+  /** Returns the machines that any command of the user has seen, and not forgotten. It asks nobody. */
   remembered(): SeenMachine[] {
     return this.#seen?.read() ?? [];
   }
@@ -447,7 +445,6 @@ export class Deliveries {
       receivingFolder: this.#options.receivingFolder,
       jobs: this.#jobs,
       offers: () => this.#opened(),
-      seen: () => this.#seen?.readAll() ?? [],
       onChange: (isUrgent: boolean) => this.#wakeup.news(isUrgent),
     };
     const loop = new DeliveryLoop(record, parts, command);

@@ -4,15 +4,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { compareNames } from '../../../runtime/text/name-order.ts';
 import { firstAfter, Wakeup } from '../../../runtime/wakeup.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
-import { isAmong, type Likeness } from '../../discovery/machine-ids.ts';
 import type { ContentOffers } from '../../sending/content-offers.ts';
 import { shownMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
 import { Recipients } from '../../sending/recipients.ts';
-import type { SeenMachine } from '../../sending/seen-machines.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
 import { isAll } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
@@ -22,7 +19,7 @@ import { type DeliveryEnd, type DeliveryOrder, type DeliveryRecord, ordersOf } f
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
 import { shownTargets, statusOfRow, tally, tallyOfLaterClass, withoutRun, withoutSource } from './delivery-summary.ts';
 import { type DeliveryStatus, DeliveryWait, hasAllBytes } from './delivery-wait.ts';
-import { type Latecomers, latecomersAmong, NO_LATECOMERS, stillAwaited, withoutForgotten } from './latecomers.ts';
+import { latecomersAmong, NO_LATECOMERS, stillAwaited } from './latecomers.ts';
 import type { OpenDelivery } from './more-targets.ts';
 import { pinnedRecord } from './pinned-record.ts';
 
@@ -44,8 +41,6 @@ export interface LoopParts {
   /** Undefined if deliveries end with the process. */
   readonly jobs: Jobs<DeliveryRecord> | undefined;
   readonly offers: () => Promise<ContentOffers>;
-  /** Returns all machines that the user has seen, and not forgotten. */
-  readonly seen: () => readonly SeenMachine[];
   /** Called when `status` may have changed. @param isUrgent true if a wait for it may be over */
   readonly onChange: (isUrgent: boolean) => void;
 }
@@ -120,7 +115,7 @@ export class DeliveryLoop {
       isFollowed: record.mode === 'follow',
       isForOneClass: record.mode === 'keep-edits' && this.source?.isPrivate === true,
       until: record.until,
-      isWelcome: (machine, targets) => this.#isWelcome(machine, targets),
+      isWelcome: (targets) => targets.some((target) => this.#forStrangers.includes(target)),
     });
     this.#recipients.changes.on((isUrgent) => this.wake(isUrgent));
     this.#state = record.end ? this.#stateAfter(record.end) : ABOUT_TO_BEGIN;
@@ -289,19 +284,17 @@ export class DeliveryLoop {
   /** A delivery rests while a latecomer may come within its term. */
   #stateAfter(end: DeliveryEnd): State {
     const { until, confirms } = this.#wanted;
-    const { open, known } = this.#awaited;
     const isFinal = end === 'expired' || end === 'withdrawn' || (confirms && this.#hasRestarted);
-    const mayRest = !isFinal && this.#scope.clock.unixMs() < (until ?? 0) && open.length + known.length > 0;
+    const mayRest = !isFinal && this.#scope.clock.unixMs() < (until ?? 0) && this.#awaited.length > 0;
     return { name: mayRest ? 'resting' : 'ended', end };
   }
 
   async #rest(state: State & { name: 'resting' }): Promise<State> {
-    const { to, circle, latecomers = NO_LATECOMERS } = this.#wanted;
+    const { circle } = this.#wanted;
     const { end, watch } = state;
-    this.#wanted = { ...this.#wanted, latecomers: withoutForgotten(latecomers, this.#parts.seen()) };
     if (this.#stateAfter(end).name === 'ended' || circle !== this.#parts.circle) return { name: 'ended', end };
     if (!watch) return { ...state, watch: await this.#watch() };
-    const late = latecomersAmong(watch.offers.table.present, to, this.#awaited, this.#recipients.owed);
+    const late = latecomersAmong(watch.offers.table.present, this.#awaited, this.#recipients.owed);
     const places = late.map(({ machine, host }) => `${machine}@${host}`);
     if (places.every((place) => this.#openedFor.has(place))) return state;
     const opened = await this.#open();
@@ -327,9 +320,9 @@ export class DeliveryLoop {
     return this.#command === undefined;
   }
 
-  get #awaited(): Latecomers {
-    const { open, known } = stillAwaited(this.#wanted.latecomers ?? NO_LATECOMERS, this.#recipients.owed);
-    return { open: this.#meaningStrangers(open), known };
+  get #awaited(): readonly string[] {
+    const open = stillAwaited(this.#wanted.latecomers ?? NO_LATECOMERS, this.#recipients.owed);
+    return this.#meaningStrangers(open);
   }
 
   /** This machine may have started in another network, where `all` without a key means the wrong people. */
@@ -342,11 +335,6 @@ export class DeliveryLoop {
   get #forStrangers(): readonly string[] {
     const { to, hasRested, closed = [], latecomers = NO_LATECOMERS } = this.#wanted;
     return this.#meaningStrangers(hasRested ? latecomers.open : to.filter((target) => !closed.includes(target)));
-  }
-
-  #isWelcome(machine: Likeness, targets: readonly string[]): boolean {
-    const open = this.#forStrangers;
-    return targets.some((target) => open.includes(target)) || isAmong(machine, this.#wanted.latecomers?.known ?? []);
   }
 
   #dueEnd(): DeliveryEnd | undefined {
@@ -369,7 +357,7 @@ export class DeliveryLoop {
     const content = this.source;
     if (!content?.download) return held(`the sender cannot supply it: ${content?.reason ?? 'its files are not open'}`);
     const record = this.#wanted;
-    const knowsAny = this.#recipients.owed.length + this.#awaited.known.length > 0;
+    const knowsAny = this.#recipients.owed.length > 0;
     if (!knowsAny && this.#meaningStrangers(record.to).length === 0) return held(NOBODY_KNOWN);
     const isResumed = this.#hasRestarted || record.hasRested;
     startRun(offers, {
@@ -451,8 +439,7 @@ export class DeliveryLoop {
       ...counted,
     };
     if (this.#state.name !== 'resting') return summary;
-    const { open, known } = this.#awaited;
-    return { ...summary, awaited: { labels: [...open], names: known.map(({ name }) => name).sort(compareNames) } };
+    return { ...summary, awaited: { labels: [...this.#awaited] } };
   }
 }
 

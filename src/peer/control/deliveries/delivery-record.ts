@@ -12,6 +12,9 @@ import type { Latecomers } from './latecomers.ts';
 /** A record of a later format is left alone. `migrations/` converts the earlier ones. */
 export const RECORD_FORMAT = 2;
 
+/** The term of a stored delivery. It covers a weekly lesson. */
+export const LIFETIME_MS = 8 * 24 * 3_600_000;
+
 export type DeliveryEnd = Exclude<DeliverySummary['state'], 'open' | 'held' | 'incomplete'>;
 
 /** It contains no key and no pass. */

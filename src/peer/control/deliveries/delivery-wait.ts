@@ -41,7 +41,7 @@ export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> e
  * Returns true for a machine that is listed only because it was seen in an earlier run. Once it answers, it gets
  * another id.
  */
-export function isRemembered({ id }: MachineStatus): boolean {
+export function isRemembered({ id }: Pick<MachineStatus, 'id'>): boolean {
   return isAbsentId(id);
 }
 

@@ -17,7 +17,7 @@ export function withOrders(
   const machines = record.machines
     .map((machine) => ({ ...machine, targets: machine.targets.filter(isNamed) }))
     .filter(({ targets }) => targets.length > 0);
-  const latecomers = record.latecomers && { ...record.latecomers, open: record.latecomers.open.filter(isNamed) };
+  const latecomers = record.latecomers && { open: record.latecomers.open.filter(isNamed) };
   return { ...record, to, mode, signed, entryId, earlier, machines, latecomers };
 }
 

@@ -1,7 +1,7 @@
 // Sending a content to one more machine leaves its earlier delivery open. The two become one delivery, in which each
 // earlier target keeps its outcomes, its mode and its rule for strangers. Only the machines named now check it again.
 
-import { absentOf, pairUp } from '../../discovery/machine-ids.ts';
+import { pairUp } from '../../discovery/machine-ids.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import type { SeenMachine } from '../../sending/seen-machines.ts';
 import { answersTo, isAddress, isSameAddress, pinOf, sentAs, spellingOf } from '../../sending/targets.ts';
@@ -37,10 +37,9 @@ export function withEarlierTargets(
     const isNamed = again.length > 0 || next.to.some(mayMean);
     return [{ ...owed, targets: [...again, ...targets], outcome: isNamed ? undefined : owed.outcome }];
   });
-  const { open, known } = record.latecomers ?? NO_LATECOMERS;
+  const { open } = record.latecomers ?? NO_LATECOMERS;
   const latecomers = next.latecomers && {
     open: [...next.latecomers.open, ...kept.filter((target) => open.includes(target) && forStrangers.includes(target))],
-    known: [...next.latecomers.known, ...absentOf(known, next.latecomers.known)],
   };
   const orders = ordersOf(record).map((order) => ({
     ...order,

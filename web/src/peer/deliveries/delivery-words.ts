@@ -57,7 +57,7 @@ export function outlookText(delivery: DeliveryView): string {
 
 function whoStillGetsIt({ state, until, awaited }: DeliveryView): string {
   if (awaited && until !== null) {
-    const who = [...awaited.names.map(shownName), ...othersOf(awaited.labels)].join(', ');
+    const who = othersOf(awaited.labels).join(', ');
     return `Until ${formatMinute(until)}, it still goes to ${who}.`;
   }
   switch (state) {

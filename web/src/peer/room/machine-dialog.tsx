@@ -79,7 +79,7 @@ export function MachineDialog(props: MachineProps & { content: PeerContentView |
       <Received machine={machine} />
       <OtherLogins machine={machine} />
       {isOff && (
-        <p class="soft">Forget it if it is gone permanently. It stays in the deliveries that include it now.</p>
+        <p class="soft">Forget it if it is gone permanently. Deliveries to a group then stop waiting for it.</p>
       )}
     </Dialog>
   );

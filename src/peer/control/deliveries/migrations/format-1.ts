@@ -3,14 +3,14 @@
 
 import { continuedBy } from '../../../content/signing/migrations/lineages.ts';
 import type { PathKeys } from '../../../content/signing/path-keys.ts';
+import { absentOf, type Likeness } from '../../../discovery/machine-ids.ts';
 import type { Entry } from '../../../paths/entry.ts';
 import type { StoredPins } from '../../../sending/address-pins.ts';
 import { type DeliveryMode, isExact } from '../../../sending/delivery-mode.ts';
-import { REMEMBERED_MS } from '../../../sending/seen-machines.ts';
 import type { SendingPeer } from '../../../sending/sending-peer.ts';
 import { isAddress, pinnedTarget, pinOf } from '../../../sending/targets.ts';
 import { type DeliveredVersion, nameOf } from '../delivered-version.ts';
-import type { DeliveryOrder, DeliveryRecord } from '../delivery-record.ts';
+import { type DeliveryOrder, type DeliveryRecord, LIFETIME_MS } from '../delivery-record.ts';
 
 interface StoredVersion extends Pick<DeliveredVersion, 'origin' | 'version' | 'replaces'> {
   /** Missing in 0.6.0. */
@@ -24,7 +24,9 @@ interface StoredOrder extends Pick<DeliveryOrder, 'to' | 'entryId'> {
   readonly signed?: StoredVersion | undefined;
 }
 
-interface StoredRecord extends StoredOrder, Omit<DeliveryRecord, keyof StoredOrder | 'earlier'> {
+interface StoredRecord extends StoredOrder, Omit<DeliveryRecord, keyof StoredOrder | 'earlier' | 'latecomers'> {
+  /** `known` has the machines that the sender knew. Those that had long been off got no line. */
+  readonly latecomers?: { readonly open: readonly string[]; readonly known: readonly Likeness[] } | undefined;
   readonly earlier?: readonly StoredOrder[] | undefined;
 }
 
@@ -36,7 +38,30 @@ export async function fromFormat1(stored: StoredRecord, peer: SendingPeer): Prom
   const earlier: DeliveryOrder[] = [];
   for (const order of stored.earlier?.toReversed() ?? []) earlier.unshift(await orderOf(order, entry, own, peer.keys));
   const { mode, entryId, signed } = await orderOf(stored, entry, own, peer.keys);
-  return { ...stored, format: 2, mode, entryId, signed, pins: pinsOf(stored), earlier };
+  return {
+    ...stored,
+    ...withKnownMachines(stored, peer.scope.clock.unixMs()),
+    format: 2,
+    mode,
+    entryId,
+    signed,
+    pins: pinsOf(stored),
+    earlier,
+  };
+}
+
+/** Gives a line to each machine that the delivery still awaits, so that it counts as missing. */
+function withKnownMachines(
+  stored: StoredRecord,
+  nowMs: number,
+): Pick<DeliveryRecord, 'machines' | 'latecomers' | 'end'> {
+  const { to, machines, end, until } = stored;
+  const latecomers = stored.latecomers && { open: stored.latecomers.open };
+  const isOver = end === 'withdrawn' || nowMs >= (until ?? 0);
+  const awaited = isOver ? [] : absentOf(stored.latecomers?.known ?? [], machines);
+  if (awaited.length === 0) return { machines, latecomers, end };
+  const targets = to.filter((target) => !isAddress(target));
+  return { machines: [...machines, ...awaited.map((each) => ({ ...each, targets }))], latecomers, end: undefined };
 }
 
 /** Up to 0.7.0, all commands are for the entry that stores the record. */
@@ -94,6 +119,6 @@ async function noteHandOut(stored: StoredRecord, entry: Entry | undefined, keys:
   const { to, mode, until } = stored;
   if (until === null || !keys || entry?.path === undefined || keys.handOuts.of(entry.path).length > 0) return;
   const { handOuts } = (entry.saved ?? {}) as { handOuts?: readonly { readonly first: number }[] };
-  const since = handOuts?.[0]?.first ?? until - REMEMBERED_MS;
+  const since = handOuts?.[0]?.first ?? until - LIFETIME_MS;
   await keys.handOuts.note(entry.path, { to, since, keepsEdits: mode === 'keep-edits' });
 }

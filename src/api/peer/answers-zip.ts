@@ -30,7 +30,7 @@ export async function zipAnswers(
   service: PeerService,
   signal: AbortSignal,
 ): Promise<ZipStream & { name: string }> {
-  const { path, since } = collection.handOut!;
+  const { path, since } = collection.handOut;
   const top = `${basename(path)} answers ${localMinute(since).replaceAll(':', '.')}`;
   const notes = countOf(collection).missing.map(({ name, reason }) => `${shownName(name)}: ${reason}`);
   const files: ZippedFile[] = [];

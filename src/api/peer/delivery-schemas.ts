@@ -51,14 +51,8 @@ export const HandOutIdSchema = z.string().regex(/^[0-9a-f]{32}$/);
 export const HandInCountSchema = z
   .object({
     label: z.string().optional().meta({ description: 'Only if it counts the machines of one label' }),
-    handOut: z
-      .object({ id: HandOutIdSchema, name: z.string(), path: z.string() })
-      .optional()
-      .meta({ description: 'Missing if the files answer no hand-out' }),
-    since: z.number().nullable().meta({
-      description:
-        'When the hand-out began; with `label`, when the oldest counted file came. Unix time in milliseconds',
-    }),
+    handOut: z.object({ id: HandOutIdSchema, name: z.string(), path: z.string() }),
+    since: z.number().meta({ description: 'When the hand-out began, Unix time in milliseconds' }),
     done: count.meta({ description: 'Machines whose answers have all arrived, and lack no file' }),
     total: count.meta({
       description: 'Machines from which an answer is expected. The logins of one machine count once',
@@ -75,7 +69,7 @@ export type HandInCountView = z.infer<typeof HandInCountSchema>;
 export const HandInsSchema = z
   .object({
     labels: z.array(HandInCountSchema.extend({ label: z.string() })).meta({
-      description: 'For each label whose machines send files to this one: the hand-out that its latest file answers',
+      description: 'For each label that has answered: its count for the hand-out that it answered last',
     }),
     handOuts: z.array(HandInCountSchema).meta({ description: 'Each hand-out that has an answer, the latest first' }),
   })
@@ -96,7 +90,6 @@ export const AnswersSchema = HandInCountSchema.extend({
       lacks: z.array(LackSchema).optional().meta({ description: 'An answer that lacks a file does not count' }),
       isUnchanged: z.boolean(),
       earlierIn: z.array(z.string()).meta({ description: 'The folders with the files that it has replaced' }),
-      namesHandOut: z.boolean().meta({ description: 'If false, it counts only because of when it came' }),
     }),
   ),
   classes: z.array(HandInCountSchema).meta({ description: 'The hand-outs of the same path, the latest first' }),

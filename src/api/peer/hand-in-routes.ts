@@ -56,7 +56,7 @@ export function handInRoutes(peer: LocalPeer, service: PeerService): FastifyPlug
       },
       handler: async ({ params: { id } }) => {
         const classes = classesOf(peer, service, id);
-        const own = classes.find(({ handOut }) => handOut!.id === id)!;
+        const own = classes.find(({ handOut }) => handOut.id === id)!;
         const shown = classes.filter((each, index) => index === 0 || each === own || hasAnswers(each));
         const listed = answersOf(own);
         const earlier = await earlierVersionsOf(listed);
@@ -74,7 +74,7 @@ export function handInRoutes(peer: LocalPeer, service: PeerService): FastifyPlug
         params: HandOutParamsSchema,
       },
       handler: async ({ params: { id } }, reply) => {
-        const own = classesOf(peer, service, id).find(({ handOut }) => handOut!.id === id)!;
+        const own = classesOf(peer, service, id).find(({ handOut }) => handOut.id === id)!;
         const { zipAnswers } = await import('./answers-zip.ts');
         const gone = new AbortController();
         reply.raw.once('close', () => gone.abort());
@@ -88,7 +88,7 @@ export function handInRoutes(peer: LocalPeer, service: PeerService): FastifyPlug
 /** Returns the collections of the path of a hand-out, the latest first. @throws {PeerError} NOT_FOUND */
 function classesOf(peer: LocalPeer, service: PeerService, id: string): Collection[] {
   const { ofHandOuts } = collectionsNow(peer, service, id);
-  const path = ofHandOuts.find(({ handOut }) => handOut!.id === id)?.handOut?.path;
+  const path = ofHandOuts.find(({ handOut }) => handOut.id === id)?.handOut.path;
   if (path === undefined) throw new PeerError('NOT_FOUND', 'this peer expects no answers to that hand-out');
-  return ofHandOuts.filter(({ handOut }) => handOut!.path === path);
+  return ofHandOuts.filter(({ handOut }) => handOut.path === path);
 }

@@ -31,7 +31,7 @@ export function roomRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
         const [delivery] = sha1s.flatMap((sha1) => deliveries.inRoom(sha1, followers) ?? []);
         const { ofHandOuts, ofLabels } = collectionsNow(peer, service);
         const id = delivery?.handOut;
-        const collections = id === undefined ? ofLabels : ofHandOuts.filter(({ handOut }) => handOut!.id === id);
+        const collections = id === undefined ? ofLabels : ofHandOuts.filter(({ handOut }) => handOut.id === id);
         const { contents } = peer;
         return {
           machines: roomOf({ machines, delivery, followers, contents, collections }),

@@ -117,7 +117,8 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
           querystring: UploadQuerySchema,
           response: { 202: ShareSchema, 400: ErrorSchema, 411: ErrorSchema, 429: ErrorSchema, 507: ErrorSchema },
         },
-        handler: async ({ query: { name, ...sent }, headers, body }, reply) => {
+        handler: async ({ query: { name, answerTo, ...choices }, headers, body }, reply) => {
+          const sent = { ...choices, answeredItem: service.answeredItem(answerTo) };
           const share = await receiving(reply, () => shares.receive(name, sizeOf(headers), body as Readable, sent));
           return reply.status(202).send(share);
         },
@@ -149,8 +150,10 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
         body: ShareUploadedSchema,
         response: { 202: ShareSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema, 429: ErrorSchema },
       },
-      handler: async ({ params: { id }, body: { name, ...sent } }, reply) =>
-        reply.status(202).send(await shares.shareFolder(id, name, sent)),
+      handler: async ({ params: { id }, body: { name, answerTo, ...choices } }, reply) => {
+        const sent = { ...choices, answeredItem: service.answeredItem(answerTo) };
+        return reply.status(202).send(await shares.shareFolder(id, name, sent));
+      },
     });
 
     app.route({

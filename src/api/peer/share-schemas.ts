@@ -144,11 +144,14 @@ export const ShareDetailsSchema = ShareSchema.extend({
 export const SharesSchema = z.object({ shares: z.array(ShareSchema) }).meta({ id: 'Shares' });
 export const ShareParamsSchema = z.object({ id: z.coerce.number().int().positive() });
 
+const answerTo = Sha1Schema.optional().meta({ description: 'With `to`: the ID of the received item that it answers' });
+
 export const UploadQuerySchema = z.object({
   name: z.string().min(1).max(MAX_NAME_BYTES).meta({ description: 'File name, without a path' }),
   to: z.preprocess((to) => (typeof to === 'string' ? [to] : to), privatelyTo),
   keepEdits: flag,
   keepOthers: flag,
+  answerTo,
 });
 
 /** A folder that is being uploaded. The client chooses a new ID for each. */
@@ -161,6 +164,7 @@ export const ShareUploadedSchema = z.strictObject({
   to: privatelyTo,
   keepEdits,
   keepOthers,
+  answerTo,
 });
 
 export const FolderQuerySchema = z.object({

@@ -91,11 +91,19 @@ export async function downloadTorrent(file: Blob, preview: boolean): Promise<Pee
   return await sendFile<PeerContentView>(`/api/v1/torrents?paused=${preview}`, file, 'application/x-bittorrent');
 }
 
-/** Uploads a file to the peer, without a time limit. @param to sends it privately to this target @throws {ApiFailure} */
-export async function upload(file: File, to: string | undefined): Promise<ShareView> {
+export interface UploadAudience {
+  /** The target that gets it privately. Without one, it is shared with everybody. */
+  readonly to?: string | undefined;
+  /** The ID of the received item that it answers. */
+  readonly answerTo?: string | undefined;
+}
+
+/** Uploads a file to the peer, without a time limit. @throws {ApiFailure} */
+export async function upload(file: File, { to, answerTo }: UploadAudience): Promise<ShareView> {
   const only = to === undefined ? '' : `&to=${encodeURIComponent(to)}&keepEdits=true&keepOthers=true`;
+  const answer = answerTo === undefined ? '' : `&answerTo=${answerTo}`;
   return await sendFile<ShareView>(
-    `/api/v1/uploads?name=${encodeURIComponent(file.name)}${only}`,
+    `/api/v1/uploads?name=${encodeURIComponent(file.name)}${only}${answer}`,
     file,
     'application/octet-stream',
   );
@@ -103,13 +111,12 @@ export async function upload(file: File, to: string | undefined): Promise<ShareV
 
 /**
  * Uploads a folder to the peer, file by file, and shares it. Nothing of it stays if that fails.
- * @param to as for `upload`
  * @param progress called with the number of files that have arrived
  * @throws {ApiFailure}
  */
 export async function uploadFolder(
   { name, files }: DroppedFolder,
-  to: string | undefined,
+  { to, answerTo }: UploadAudience,
   progress: (done: number) => void,
 ): Promise<void> {
   const id = crypto.randomUUID();
@@ -120,7 +127,7 @@ export async function uploadFolder(
       await sendFile(`${uploaded}/files?path=${encodeURIComponent(path)}`, file, 'application/octet-stream');
     }
     progress(files.length);
-    const only = to === undefined ? {} : { to: [to], keepEdits: true, keepOthers: true };
+    const only = to === undefined ? {} : { to: [to], keepEdits: true, keepOthers: true, answerTo };
     await send('POST', `${uploaded}/share`, { name, ...only });
   } catch (error) {
     // The first error says what went wrong. If this fails too, the peer deletes the files when it starts again.

@@ -67,8 +67,7 @@ export function listCommand() {
         ];
         if (all.length + notes.length > 0) printContents(all, own, notes);
         else printError('The peer has no files or folders. Add one with `swarmkeeper share --background PATH`.');
-        const counts = [...handOuts, ...labels.filter(({ handOut }) => !handOut)];
-        const blocks = [...all.map(deliveryLines), ...counts.map(handInLines)].filter((lines) => lines.length > 0);
+        const blocks = [...all.map(deliveryLines), ...handOuts.map(handInLines)].filter((lines) => lines.length > 0);
         for (const lines of blocks) for (const line of ['', ...lines]) printLine(line);
       } finally {
         await peer?.close();

@@ -56,19 +56,9 @@ export function deliveryLines(content: ContentStatus): string[] {
   return [heading, ...byReason([...delivery.missing, ...remarks]), ...hint];
 }
 
-export function handInLines({
-  label = '',
-  handOut,
-  since,
-  done,
-  total,
-  missing,
-  unchanged = [],
-}: HandInCount): string[] {
+export function handInLines({ handOut, since, done, total, missing, unchanged = [] }: HandInCount): string[] {
   const count = `${done} of ${total} ${done === 1 ? 'has' : 'have'} handed in`;
-  const period = since === null ? '' : ` since ${localMinute(since)}`;
-  const advice = handOut || since === null ? '' : '; `swarmkeeper remove --finished` starts anew';
-  const heading = `${handOut ? shownPath(handOut.path) : shownName(label)}: ${count}${period}${advice}`;
+  const heading = `${shownPath(handOut.path)}: ${count} since ${localMinute(since)}`;
   const blank = unchanged.map((name) => ({ name, reason: 'handed in unchanged' }));
   return [heading, ...byReason([...missing, ...blank])];
 }

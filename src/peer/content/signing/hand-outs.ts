@@ -54,7 +54,7 @@ export interface HandOutCommand extends Pick<HandOut, 'to' | 'keepsEdits' | 'isA
   readonly since?: number | undefined;
 }
 
-/** If the disk fails, the log says so, and answers count like files that name no hand-out. */
+/** If the disk fails, the log says so, and answers are not counted. */
 export class HandOuts {
   readonly #folder: string;
   readonly #tagOf: (path: string) => string;
@@ -157,7 +157,7 @@ export class HandOuts {
   }
 
   readonly #warn = ({ message }: Error): void => {
-    this.#scope.logger.warn(`cannot use ${this.#folder}, so hand-ins may count for the wrong hand-out: ${message}`);
+    this.#scope.logger.warn(`cannot use ${this.#folder}, so hand-ins may not be counted: ${message}`);
   };
 }
 

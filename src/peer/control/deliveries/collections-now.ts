@@ -10,7 +10,6 @@ export function collectionsNow(peer: LocalPeer, service: PeerService, asked?: st
   const { contents, deliveries } = peer;
   const { offers } = service;
   const ids = [asked, ...offers.map(({ answerTo }) => answerTo)].filter((id) => id !== undefined);
-  const ownLabels = service.status.machine?.labels ?? [];
   const handOuts = deliveries.handOuts.all(ids);
-  return collectionsOf({ machines: deliveries.remembered(), ownLabels, contents, offers, handOuts });
+  return collectionsOf({ machines: deliveries.remembered(), contents, offers, handOuts });
 }

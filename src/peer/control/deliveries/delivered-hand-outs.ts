@@ -50,9 +50,9 @@ export class DeliveredHandOuts {
     if (path !== undefined) await this.#peer.keys?.handOuts.end(path);
   }
 
-  /** Returns undefined unless the content has a delivery of its own. */
+  /** Returns undefined unless the content has a private delivery of its own. No answer can name a public one. */
   idOf(sha1: string): string | undefined {
-    return this.#ofPath(sha1).at(-1)?.id;
+    return this.#loops.get(sha1)?.source?.sent ? this.#ofPath(sha1).at(-1)?.id : undefined;
   }
 
   /** Returns all hand-outs of the paths that are being delivered, that a hand-in names, or that have one of these IDs. */

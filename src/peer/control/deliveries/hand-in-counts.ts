@@ -9,8 +9,8 @@ import { type Answerer, type Collection, type HandInState, hasArrived, stateOf }
 /** `HandInCountSchema` describes the fields. */
 export interface HandInCount {
   readonly label?: string | undefined;
-  readonly handOut?: { readonly id: string; readonly name: string; readonly path: string } | undefined;
-  readonly since: number | null;
+  readonly handOut: { readonly id: string; readonly name: string; readonly path: string };
+  readonly since: number;
   readonly done: number;
   readonly total: number;
   readonly missing: { readonly name: string; readonly reason: string }[];
@@ -27,7 +27,6 @@ export interface ListedAnswer {
   readonly hasArrived: boolean;
   readonly lacks?: Lack[] | undefined;
   readonly isUnchanged: boolean;
-  readonly namesHandOut: boolean;
 }
 
 /** What an update adds to the name of the folder with the files that it has replaced. */
@@ -46,12 +45,10 @@ export function countOf({ handOut, label, answerers }: Collection): HandInCount 
     state === 'done' ? [] : { name, reason: reasonOf(state, handIns) },
   );
   const unchanged = states.filter(({ isUnchanged }) => isUnchanged).map(({ name }) => name);
-  const times = answerers.flatMap(({ handIns }) => handIns).flatMap(({ content }) => content?.added ?? []);
-  const first = times.length === 0 ? null : times.reduce((least, each) => Math.min(least, each));
   return {
     ...(label !== undefined && { label }),
-    ...(handOut && { handOut: { id: handOut.id, name: basename(handOut.path), path: handOut.path } }),
-    since: label === undefined ? handOut!.since : first,
+    handOut: { id: handOut.id, name: basename(handOut.path), path: handOut.path },
+    since: handOut.since,
     done: states.length - missing.length,
     total: states.length,
     missing,
@@ -68,10 +65,10 @@ function reasonOf(state: keyof typeof REASONS, handIns: Answerer['handIns']): st
 export function answersOf({ answerers }: Collection): ListedAnswer[] {
   // Namesakes share their doubtful files.
   const handIns = new Set(answerers.flatMap((each) => each.handIns));
-  return [...handIns].flatMap(({ from, machine, isUnchanged = false, content }) => {
+  return [...handIns].flatMap(({ from, isUnchanged = false, content }) => {
     if (!content) return [];
     const { id = content.sha1, size, added, lacks } = content;
-    const about = { hasArrived: hasArrived(content), isUnchanged, namesHandOut: machine !== undefined };
+    const about = { hasArrived: hasArrived(content), isUnchanged };
     return { id, from, path: pathOf(content), size, added, ...about, ...(lacks && { lacks }) };
   });
 }

@@ -1,7 +1,6 @@
 // Counts the machines that have handed in. The grid, the list of answers and `list` all show these counts.
 //
-// A hand-in names its hand-out. A file that names none, such as one from outside a received item, counts for the last
-// hand-out to a group with its machine. Without such a hand-out, it counts for the labels of that machine.
+// Only an answer that names its hand-out counts. Any other file is merely received.
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import { isIncomplete } from '../../base/lacks.ts';
@@ -25,18 +24,17 @@ export interface GivenHandOut extends HandOut {
 type Member = Likeness & Named;
 
 export interface HandInFacts {
-  /** The machines that were seen lately. */
+  /** The machines that the user has seen, and not forgotten. */
   readonly machines: readonly Member[];
-  readonly ownLabels: readonly string[];
   readonly contents: readonly ContentStatus[];
   readonly offers: readonly UndecidedOffer[];
   readonly handOuts: readonly GivenHandOut[];
 }
 
-/** A received file or folder, or a waiting offer, as the answer to one hand-out or to none. */
+/** A received file or folder, or a waiting offer, as the answer to one hand-out. */
 export interface HandIn {
   readonly from: string;
-  /** The identity of the login that has received the hand-out, if it names one. */
+  /** The identity of the login that has received the hand-out. Undefined for an offer. */
   readonly machine?: string | undefined;
   readonly isUnchanged?: boolean | undefined;
   /** Undefined for an offer. */
@@ -53,9 +51,10 @@ export interface Answerer {
   readonly doubtful: readonly HandIn[];
 }
 
-/** The answers to one hand-out, or from one label. */
+/** The answers to one hand-out. */
 export interface Collection {
-  readonly handOut: GivenHandOut | undefined;
+  readonly handOut: GivenHandOut;
+  /** Set if it has only the machines of one label. */
   readonly label?: string;
   /** By name. */
   readonly answerers: readonly Answerer[];
@@ -64,20 +63,18 @@ export interface Collection {
 export interface Collections {
   /** The latest first. One to a single machine is missing until an answer names it: it may be a pupil's own answer. */
   readonly ofHandOuts: Collection[];
-  /** For each label from which the user seems to collect: its part in the collection that has its latest file. */
+  /** For each label that has answered: its part in the collection that has its latest answer. */
   readonly ofLabels: Collection[];
 }
 
 export function collectionsOf(facts: HandInFacts): Collections {
   const { machines } = facts;
   const tasks = tasksOf(facts.handOuts, machines);
-  const loose = sortHandIns(facts, tasks);
+  sortHandIns(facts, tasks);
   const ofHandOuts = tasks
     .filter(({ handOut, isForGroup, handIns }) => isForGroup || (handIns.length > 0 && !handOut.isAnswer))
     .map(({ handOut, expected, handIns }) => ({ handOut, answerers: answerersOf(expected, handIns) }));
-  const everybody = byMachine(machines, () => true);
-  const unasked = { handOut: undefined, answerers: answerersOf(everybody, loose) };
-  return { ofHandOuts, ofLabels: byLabel([...ofHandOuts.filter(hasAnswers), unasked], facts) };
+  return { ofHandOuts, ofLabels: byLabel(ofHandOuts, machines) };
 }
 
 export function hasAnswers({ answerers }: Collection): boolean {
@@ -121,10 +118,6 @@ function tasksOf(handOuts: readonly GivenHandOut[], machines: readonly Member[])
   return latestFirst.map((handOut) => taskOf(handOut, machines));
 }
 
-function isGroupWith(name: string, { isForGroup, expected }: Task): boolean {
-  return isForGroup && expected.some(([login]) => login.name === name);
-}
-
 function taskOf(handOut: GivenHandOut, machines: readonly Member[]): Task {
   const { to, owed = [], listedTo = [] } = handOut;
   const seen = new Map(machines.map((each) => [absentIdOf(each), each]));
@@ -144,24 +137,16 @@ function isForGroup({ to, isAnswer }: HandOut, expected: readonly Member[][]): b
   return !isAnswer && to.some((target) => isAll(target) || !(isAddress(target) || answersTo(byName, sentAs(target))));
 }
 
-/** Adds each hand-in to its task. @param tasks the latest first @returns those that belong to none */
-function sortHandIns({ contents, offers }: HandInFacts, tasks: readonly Task[]): HandIn[] {
-  const byId = new Map(tasks.map((task) => [task.handOut.id, task]));
-  const loose: HandIn[] = [];
-  const add = (handIn: HandIn, named: string | undefined, at: number) => {
-    const isLast = (task: Task) => task.handOut.since <= at && isGroupWith(handIn.from, task);
-    (byId.get(named ?? '') ?? tasks.find(isLast) ?? { handIns: loose }).handIns.push(handIn);
-  };
+/** Adds each hand-in to the task that it names. */
+function sortHandIns({ contents, offers }: HandInFacts, tasks: readonly Task[]): void {
+  const byId = new Map(tasks.map(({ handOut, handIns }) => [handOut.id, handIns]));
   for (const content of receivedAmong(contents)) {
-    for (const { handOut, machine, isUnchanged } of content.answerTo ?? [NAMES_NONE]) {
-      add({ from: content.sentBy!, machine, isUnchanged, content }, handOut, content.added ?? 0);
+    for (const { handOut, machine, isUnchanged } of content.answerTo ?? []) {
+      byId.get(handOut)?.push({ from: content.sentBy!, machine, isUnchanged, content });
     }
   }
-  for (const { from, answerTo, isPrivate } of offers) if (isPrivate) add({ from }, answerTo, Number.POSITIVE_INFINITY);
-  return loose;
+  for (const { from, answerTo } of offers) if (answerTo !== undefined) byId.get(answerTo)?.push({ from });
 }
-
-const NAMES_NONE = { handOut: undefined, machine: undefined, isUnchanged: undefined };
 
 function answerersOf(expected: readonly Member[][], all: readonly HandIn[]): Answerer[] {
   const answerer = (name: string, logins: readonly Member[]) => ({
@@ -186,13 +171,11 @@ function answerersOf(expected: readonly Member[][], all: readonly HandIn[]): Ans
   return answerers.sort((a, b) => compareNames(a.name, b.name));
 }
 
-function byLabel(all: readonly Collection[], { machines, ownLabels }: HandInFacts): Collection[] {
+function byLabel(all: readonly Collection[], machines: readonly Member[]): Collection[] {
   const labels = [...inLowerCase(machines.flatMap(({ labels }) => labels))].sort(compareNames);
   return labels.flatMap((label) => {
-    const [latest] = all.map((each) => partOf(each, label)).sort((a, b) => lastArrival(b) - lastArrival(a));
-    // One file from a machine of the same room is no collection.
-    const least = inLowerCase(ownLabels).has(label) && !latest.handOut ? 2 : 1;
-    return latest.answerers.filter(({ handIns }) => handIns.length > 0).length < least ? [] : latest;
+    const answered = all.map((each) => partOf(each, label)).filter(hasAnswers);
+    return answered.sort((a, b) => lastArrival(b) - lastArrival(a)).slice(0, 1);
   });
 }
 
@@ -201,7 +184,6 @@ function partOf({ handOut, answerers }: Collection, label: string): Collection {
   return { handOut, label, answerers: answerers.filter(hasLabel) };
 }
 
-/** Returns -1 if nothing has come. */
 function lastArrival({ answerers }: Collection): number {
   const handIns = answerers.flatMap((each) => each.handIns);
   return handIns.reduce((last, { content }) => Math.max(last, content ? (content.added ?? 0) : Number.MAX_VALUE), -1);

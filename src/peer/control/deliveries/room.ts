@@ -11,7 +11,6 @@ import type { OwedMachine } from '../../sending/recipients.ts';
 import { type Named, pinnedTarget } from '../../sending/targets.ts';
 import type { ContentStatus, FollowerStatus, MachineStatus } from '../peer-control.ts';
 import { remarksOn, stateInWords } from './delivery-summary.ts';
-import { countOf } from './hand-in-counts.ts';
 import { type Collection, type HandInState, receivedAmong, stateOf } from './hand-ins.ts';
 import { byMachine } from './logins.ts';
 
@@ -52,7 +51,7 @@ export interface RoomDelivery {
   readonly recipients: readonly MachineStatus[];
   /** By the IDs of the recipients. A target that nobody answers to has no line. */
   readonly lines: ReadonlyMap<string, OwedMachine>;
-  /** Its ID. A request to follow is none. */
+  /** Its ID. Only a private delivery can be answered. */
   readonly handOut?: string | undefined;
 }
 
@@ -173,7 +172,7 @@ function addSeat(seats: Seat[], { machine, name, host }: Likeness): Seat {
 
 function handInFinder(collections: readonly Collection[]) {
   const all = collections.flatMap((collection) => {
-    const since = collection.handOut?.since ?? countOf(collection).since ?? 0;
+    const { since } = collection.handOut;
     return collection.answerers.map((answerer) => ({ answerer, since }));
   });
   const byName = Map.groupBy(all, ({ answerer }) => answerer.name);

@@ -205,6 +205,14 @@ export class PeerService {
     throw new PeerError('NOT_ALLOWED', 'this peer has no share folder; start it with --share-folder DIR');
   }
 
+  /** Returns the path of the received item that an upload answers, if it names one. @throws {PeerError} NOT_FOUND */
+  answeredItem(id: string | undefined): string | undefined {
+    if (id === undefined) return undefined;
+    const path = this.#peer.paths.entries.get(id)?.path;
+    if (path === undefined) throw new PeerError('NOT_FOUND', 'the item that this answers is no longer in your list');
+    return path;
+  }
+
   /**
    * Checks a path to share. If there is a share folder, the path must be inside it.
    * @throws {PeerError} BAD_REQUEST, NOT_ALLOWED

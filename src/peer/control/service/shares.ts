@@ -64,7 +64,7 @@ export interface TorrentChoices
   readonly areCopies?: boolean;
 }
 
-type SentChoices = Pick<TorrentChoices, 'to' | 'keepEdits' | 'keepOthers'>;
+type SentChoices = Pick<TorrentChoices, 'to' | 'keepEdits' | 'keepOthers' | 'answeredItem'>;
 
 /** Creates a torrent from a file or folder, and adds it to the peer. */
 export type Hash = (path: string, options: ShareOptions & TorrentChoices) => Promise<Hashed>;

@@ -49,16 +49,16 @@ export function AnswersPage({ id }: { id: string }) {
     );
   }
   const { handOut, since, answers, missing, classes } = data;
-  const title = `Answers to ${shownName(handOut!.name)}`;
+  const title = `Answers to ${shownName(handOut.name)}`;
   const save = answers.length > 0 && (
     <a class="button button-primary button-normal" href={withToken(`${path}.zip`)} download>
       <Icon name="save" />
       <span>Save all</span>
     </a>
   );
-  const others = classes.filter((each) => each.handOut!.id !== id);
+  const others = classes.filter((each) => each.handOut.id !== id);
   return (
-    <Page title={title} note={`Handed out ${formatMinute(since!)}`} back={BACK} actions={save}>
+    <Page title={title} note={`Handed out ${formatMinute(since)}`} back={BACK} actions={save}>
       <Card title={handedInText(data)} flush>
         <DataTable
           caption="Answers"
@@ -79,8 +79,8 @@ export function AnswersPage({ id }: { id: string }) {
       {others.length > 0 && (
         <Card title="Other classes">
           {others.map((each) => (
-            <p key={each.handOut!.id}>
-              <a href={`/answers/${each.handOut!.id}`}>Handed out {formatMinute(each.since!)}</a>: {handedInText(each)}
+            <p key={each.handOut.id}>
+              <a href={`/answers/${each.handOut.id}`}>Handed out {formatMinute(each.since)}</a>: {handedInText(each)}
             </p>
           ))}
         </Card>
@@ -89,7 +89,7 @@ export function AnswersPage({ id }: { id: string }) {
   );
 }
 
-function Item({ answer: { id, path, namesHandOut, earlierIn, lacks } }: { answer: Answer }) {
+function Item({ answer: { id, path, earlierIn, lacks } }: { answer: Answer }) {
   const lacking = lacksInWords(lacks);
   return (
     <>
@@ -106,7 +106,6 @@ function Item({ answer: { id, path, namesHandOut, earlierIn, lacks } }: { answer
           Replaces an earlier hand-in, which is kept in <bdi>{earlierIn.map(lastName).join(', ')}</bdi>
         </span>
       )}
-      {!namesHandOut && <span class="cell-sub">Names no hand-out; it came after this one</span>}
     </>
   );
 }

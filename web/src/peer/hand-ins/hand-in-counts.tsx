@@ -10,15 +10,10 @@ export function HandInCounts({ counts, isExpected }: { counts: readonly HandInCo
         .filter(({ done }) => isExpected || done > 0)
         .map((count) => (
           <p key={count.label} class="room-note">
-            {count.label !== undefined && <bdi>{[count.label, count.handOut?.name].filter(Boolean).join(', ')}: </bdi>}
+            {count.label !== undefined && <bdi>{`${count.label}, ${count.handOut.name}`}: </bdi>}
             <strong>{handedInText(count)}</strong>
-            {count.since !== null && ` since ${formatMinute(count.since)}`}
-            {count.handOut && (
-              <>
-                {' · '}
-                <a href={`/answers/${count.handOut.id}`}>See the answers</a>
-              </>
-            )}
+            {` since ${formatMinute(count.since)} · `}
+            <a href={`/answers/${count.handOut.id}`}>See the answers</a>
           </p>
         ))}
     </>

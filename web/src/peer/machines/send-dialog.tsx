@@ -35,7 +35,7 @@ export function SendDialog({ destination, startIn, answerTo, onSent, onClose }: 
     return (
       <Dialog open title={title} onClose={onClose} actions={<Button onClick={onClose}>Cancel</Button>}>
         <p class="soft">{about}</p>
-        <FilePicker to={to} startIn={folder} onChoose={setPath} onUpload={onClose} />
+        <FilePicker to={to} answerTo={answerTo} startIn={folder} onChoose={setPath} onUpload={onClose} />
       </Dialog>
     );
   }

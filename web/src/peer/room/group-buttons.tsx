@@ -25,7 +25,7 @@ export function GroupButtons({ machines }: { machines: readonly RoomMachineView[
 }
 
 function GroupButton({ target, onClick }: { target: string; onClick: () => void }) {
-  const { isOver, handlers } = useDropTarget(target);
+  const { isOver, handlers } = useDropTarget({ to: target });
   return (
     <button
       type="button"

@@ -161,7 +161,7 @@ function Received({ machine: { handIn, received } }: { machine: RoomMachineView 
           </a>{' '}
           <span class="soft">
             {added !== null && formatMinute(added)}
-            {handIn && !isCounted && ' (not for this hand-out)'}
+            {handIn && !isCounted && ' (not an answer to this hand-out)'}
           </span>
         </p>
       ))}

@@ -23,7 +23,7 @@ export function MachineTile({ machine, look, isTabStop, onFocus, onOpen }: TileP
   const words = handIn && handInWords(handIn);
   const mark = words?.mark && <span class={`room-mark room-mark-${words.kind}`}>{words.mark}</span>;
   const isLabelShort = tone === 'ok';
-  const { isOver, handlers } = useDropTarget(target);
+  const { isOver, handlers } = useDropTarget({ to: target });
   return (
     <li>
       <button

@@ -40,7 +40,7 @@ export function RoomCard() {
   const canFold = machines.length > MAX_FOLDED && hasDownloads.value && !leadsRoom;
   const isFolded = canFold && !isUnfolded;
   if (machines.length === 0 && isAlone.value && !hasDeliveries.value && !hasSendNews.value) return null;
-  const isCollecting = handIns.some(({ done, handOut }) => handOut !== undefined || done > 1);
+  const isCollecting = handIns.length > 0;
   if (onlyReceives.value && !isCollecting && !isUnfolded && !hasOtherSends.value) {
     return (
       <div class="room">

@@ -5,14 +5,14 @@ import { Button } from '../../components/button.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { peer } from '../live/peer-live.ts';
+import type { UploadAudience } from '../peer-actions.ts';
 import { chosenFolder, type Dropped } from './dropped-files.ts';
 import { addUploads } from './uploads.ts';
 
-/** @param to sends the files privately to this target */
-export function DropZone({ to, onBegun }: { to: string | undefined; onBegun: (() => void) | undefined }) {
-  const verb = to === undefined ? 'share' : 'send';
+export function DropZone({ audience, onBegun }: { audience: UploadAudience; onBegun: (() => void) | undefined }) {
+  const verb = audience.to === undefined ? 'share' : 'send';
   const add = (items: readonly Dropped[]) => {
-    addUploads(items, to);
+    addUploads(items, audience);
     onBegun?.();
   };
   const files = useRef<HTMLInputElement>(null);

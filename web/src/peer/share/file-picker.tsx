@@ -9,6 +9,7 @@ import { Banner } from '../../components/banner.tsx';
 import { Icon, type IconName } from '../../components/icon.tsx';
 import { Name } from '../../components/text.tsx';
 import { IS_LOOPBACK } from '../loopback.ts';
+import type { UploadAudience } from '../peer-actions.ts';
 import { DropZone } from './drop-zone.tsx';
 import { type ChoiceProps, FolderList } from './folder-list.tsx';
 import { isDragging, useDropTarget } from './uploads.ts';
@@ -21,21 +22,19 @@ const ICONS: Record<DiskView['places'][number]['kind'], IconName> = {
   computer: 'system',
 };
 
-interface FilePickerProps extends Pick<ChoiceProps, 'onChoose'> {
-  /** The target that gets uploads privately. Without one, they are shared with everybody. */
-  readonly to?: string;
+interface FilePickerProps extends Pick<ChoiceProps, 'onChoose'>, UploadAudience {
   /** An absolute folder. */
   readonly startIn?: string | undefined;
   readonly onUpload?: () => void;
 }
 
-export function FilePicker({ to, startIn, onChoose, onUpload }: FilePickerProps) {
+export function FilePicker({ to, answerTo, startIn, onChoose, onUpload }: FilePickerProps) {
   const [folder, setFolder] = useState(startIn);
   // A user on another device, such as a phone, probably wants to send that device's files.
   const [showsUpload, setShowsUpload] = useState(!IS_LOOPBACK && startIn === undefined);
   const url = `/api/v1/disk${folder === undefined ? '' : `?path=${encodeURIComponent(folder)}`}`;
   const { data, error, reload } = useResource(url, (signal) => getJson<DiskView>(url, signal));
-  const { handlers } = useDropTarget(to, onUpload);
+  const { handlers } = useDropTarget({ to, answerTo }, onUpload);
   const verb = to === undefined ? 'Share' : 'Send';
   const open = (path: string) => {
     setShowsUpload(false);
@@ -60,7 +59,7 @@ export function FilePicker({ to, startIn, onChoose, onUpload }: FilePickerProps)
         <Place icon="up" name="Upload" isCurrent={showsUpload} onOpen={() => setShowsUpload(true)} />
       </nav>
       {showsUpload ? (
-        <DropZone to={to} onBegun={onUpload} />
+        <DropZone audience={{ to, answerTo }} onBegun={onUpload} />
       ) : (
         <div class="picker-folder">
           {error && <Banner tone="danger" title={error.message} />}

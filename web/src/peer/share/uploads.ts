@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks';
 import { MAX_TICKS } from '../../../../src/peer/control/limits.ts';
 import { toast, toastError } from '../../components/toasts.tsx';
 import { navigate, path } from '../../routing/router.ts';
-import { upload, uploadFolder } from '../peer-actions.ts';
+import { type UploadAudience, upload, uploadFolder } from '../peer-actions.ts';
 import { showPreview } from '../preview/open-previews.ts';
 import { type Dropped, type DroppedFolder, filesIn, readDropped, without } from './dropped-files.ts';
 import { UploadQueue } from './upload-queue.ts';
@@ -18,23 +18,24 @@ export const uploadedFolder = signal<
 /** Whether the user drags something over the page. */
 export const isDragging = signal(false);
 
-interface Upload {
+interface Upload extends UploadAudience {
   readonly dropped: Dropped;
-  /** The target that gets it privately. Without one, it is shared with everybody. */
-  readonly to: string | undefined;
 }
 
 /** Uploads continue when the user goes to another page of this site. */
-export const uploads = new UploadQueue<Upload>(async ({ dropped, to }) => {
+export const uploads = new UploadQueue<Upload>(async ({ dropped, ...audience }) => {
   const progress = (done: number) => {
-    uploadedFolder.value = { folder: dropped as DroppedFolder, to, done };
+    uploadedFolder.value = { folder: dropped as DroppedFolder, to: audience.to, done };
   };
-  await (dropped instanceof File ? upload(dropped, to) : uploadFolder(dropped, to, progress)).catch(toastError);
+  await (dropped instanceof File ? upload(dropped, audience) : uploadFolder(dropped, audience, progress)).catch(
+    toastError,
+  );
   uploadedFolder.value = undefined;
 });
 
-/** Uploads the files that the user confirms. @param to as in `Upload` */
-export function addUploads(items: readonly Dropped[], to?: string): void {
+/** Uploads the files that the user confirms. */
+export function addUploads(items: readonly Dropped[], audience: UploadAudience = {}): void {
+  const { to } = audience;
   if (items.length === 0) return;
   const dropped = items.flatMap(filesIn);
   if (dropped.length === 0 || dropped.length > MAX_TICKS) {
@@ -49,19 +50,19 @@ export function addUploads(items: readonly Dropped[], to?: string): void {
       run: (unticked) =>
         void enqueue(
           items.flatMap((item) => without(item, unticked) ?? []),
-          to,
+          audience,
         ),
     },
   });
 }
 
-function enqueue(items: readonly Dropped[], to: string | undefined): void {
-  const refused = uploads.add(items.map((dropped) => ({ dropped, to })));
+function enqueue(items: readonly Dropped[], audience: UploadAudience): void {
+  const refused = uploads.add(items.map((dropped) => ({ dropped, ...audience })));
   if (refused > 0) toast(`Too many files: ${refused} not added. Add the rest when these are done`, 'danger');
 }
 
-/** Returns the handlers for an element that takes dropped files. @param to as in `Upload` */
-export function useDropTarget(to: string | undefined, onDropped?: () => void) {
+/** Returns the handlers for an element that takes dropped files. */
+export function useDropTarget(audience: UploadAudience, onDropped?: () => void) {
   const [isOver, setOver] = useState(false);
   const onDrop = (event: DragEvent) => {
     if (!hasFiles(event)) return;
@@ -69,7 +70,7 @@ export function useDropTarget(to: string | undefined, onDropped?: () => void) {
     event.stopPropagation();
     isDragging.value = false;
     setOver(false);
-    readDropped(event.dataTransfer!).then((items) => addUploads(items, to), toastError);
+    readDropped(event.dataTransfer!).then((items) => addUploads(items, audience), toastError);
     onDropped?.();
   };
   const onDragOver = (event: DragEvent) => setOver(hasFiles(event));

@@ -26,7 +26,7 @@ interface StoredOrder extends Pick<DeliveryOrder, 'to' | 'entryId'> {
 
 interface StoredRecord extends StoredOrder, Omit<DeliveryRecord, keyof StoredOrder | 'earlier' | 'latecomers'> {
   /** `known` has the machines that the sender knew. Those that had long been off got no line. */
-  readonly latecomers?: { readonly open: readonly string[]; readonly known: readonly Likeness[] } | undefined;
+  readonly latecomers?: { readonly open: readonly string[]; readonly known?: readonly Likeness[] } | undefined;
   readonly earlier?: readonly StoredOrder[] | undefined;
 }
 

@@ -128,6 +128,7 @@ const STATUS: PeerStatus = {
   release: programVersion(),
   clusterNotice: null,
   networkNotice: null,
+  codes: { toConfirm: [], incoming: [] },
   reach: 'network',
   uploads: '/uploads',
   rates: { upload: null, download: null },

@@ -20,15 +20,15 @@ export const channelMessages: Target = {
     const port = random.integer(1, 65_535);
     const proof = exactBytes(random, NONCE_BYTES);
     const messages: ChannelMessage[] = [
-      { kind: 'hello', calledAs: anyText(random), port },
-      { kind: 'terms', proof, confirms: random.chance(0.5), signature: anyBytes(random, 70) },
-      { kind: 'accept', proof },
+      { kind: 'hello', calledAs: anyText(random), port, publicKey: proof, signature: anyBytes(random, 70) },
+      { kind: 'terms', proof, signature: anyBytes(random, 70) },
+      { kind: 'unconfirmed', isAsking: random.chance(0.5) },
       {
         kind: random.pick(['commitment', 'nonce', 'proof', 'secret', 'pass'] as const),
         bytes: exactBytes(random, NONCE_BYTES),
       },
       { kind: random.pick(['offer', 'report'] as const), bytes: anyBytes(random, 300) },
-      { kind: random.pick(['accept', 'joined', 'refused', 'unknown'] as const) },
+      { kind: random.pick(['accept', 'joined', 'confirmed', 'unknown'] as const) },
       { kind: 'peers', peers: anyList(random, 5, () => ({ host: random.pick(['10.0.0.1', 'fe80::1%eth0']), port })) },
     ];
     return Buffer.concat(anyList(random, 4, () => encodeChannelMessage(random.pick(messages))));

@@ -8,6 +8,7 @@ import type { MemberKey } from '../../src/cluster/transport/member-key.ts';
 import type { LocalPeer } from '../../src/peer/control/local-peer.ts';
 import { openPeer } from '../../src/peer/control/open-peer.ts';
 import type { PeerService } from '../../src/peer/control/service/peer-service.ts';
+import { confirmEveryCode } from '../../src/peer/control/testing/confirm-codes.ts';
 import { InProcessMachine } from '../../src/peer/store/testing/in-process-machine.ts';
 import { Logger, SILENT } from '../../src/runtime/logger.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
@@ -43,6 +44,8 @@ export interface Machine {
   readonly home: string;
   readonly peer: LocalPeer;
   readonly service: PeerService;
+  /** Until this is called, its user confirms every code at once. */
+  readonly stopConfirming: () => void;
 }
 
 /** A teacher and pupils: real peers in this process, on loopback and without a tracker. Each has a folder of its name. */
@@ -152,6 +155,6 @@ export class Classroom implements AsyncDisposable {
     });
     this.#open.push(peer);
     const service = await peer.serve({ uploadFolder: join(data, 'uploads'), homeFolder, machine: { name, labels } });
-    return { name, labels, home, peer, service };
+    return { name, labels, home, peer, service, stopConfirming: confirmEveryCode(peer) };
   }
 }

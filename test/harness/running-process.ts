@@ -3,6 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { DEADLINE_MS, waitFor } from '../../src/runtime/testing/wait-for.ts';
 
+const MAX_CONFIRMED = 1_000;
+
 export interface Ended {
   /** Exit code, or null after a signal. */
   readonly code: number | null;
@@ -13,7 +15,8 @@ export interface Ended {
 
 export interface ProcessOptions {
   readonly env?: NodeJS.ProcessEnv;
-  readonly stdin?: 'ignore' | 'pipe';
+  /** With `yes`, it confirms every code. */
+  readonly stdin?: 'ignore' | 'pipe' | 'yes';
 }
 
 /** A child process. Keeps its output. Disposing of it kills the process and waits for its end. */
@@ -27,12 +30,13 @@ export class RunningProcess {
   /** @param options.stdin `pipe` to use `tell` */
   constructor(program: string, args: readonly string[], options: ProcessOptions = {}) {
     const { env = process.env, stdin = 'ignore' } = options;
-    const child = spawn(program, args, { env, stdio: [stdin, 'pipe', 'pipe'] });
+    const child = spawn(program, args, { env, stdio: [stdin === 'ignore' ? 'ignore' : 'pipe', 'pipe', 'pipe'] });
     if (child.pid === undefined) throw new Error(`${program} cannot be started`);
     this.pid = child.pid;
     this.#child = child;
     // Writing fails once the process has ended. Its exit code tells why it ended.
     child.stdin?.on('error', () => {});
+    if (stdin === 'yes') child.stdin!.end('y\n'.repeat(MAX_CONFIRMED));
     child.stdout!.setEncoding('utf8').on('data', (text: string) => {
       this.stdout += text;
     });

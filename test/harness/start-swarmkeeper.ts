@@ -5,7 +5,7 @@ import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { freePorts } from './free-ports.ts';
 import { withoutStalls } from './log-lines.ts';
 import { childrenOf, isRunning } from './processes.ts';
-import { type Ended, RunningProcess } from './running-process.ts';
+import { type Ended, type ProcessOptions, RunningProcess } from './running-process.ts';
 import { type TestNetwork, testNetwork } from './test-network.ts';
 
 export { DEFAULT_ELECTION_TIMEOUT_MS } from '../../src/cluster/consensus/config.ts';
@@ -28,7 +28,7 @@ export interface Listening {
   readonly data: string;
 }
 
-export interface RunOptions {
+export interface RunOptions extends Pick<ProcessOptions, 'stdin'> {
   /** The program to run. By default this is bin/swarmkeeper of this checkout. */
   readonly program?: string;
   readonly env?: NodeJS.ProcessEnv;
@@ -39,10 +39,13 @@ export interface RunOptions {
   readonly electionTimeoutMs?: number;
 }
 
-/** A running `swarmkeeper` command. */
+/** A running `swarmkeeper` command. By default, the user of `send` confirms every code. */
 export class SwarmkeeperProcess extends RunningProcess {
   constructor(args: readonly string[], options: RunOptions = {}) {
-    super(options.program ?? SWARMKEEPER, args, { env: environmentOf(args, options) });
+    super(options.program ?? SWARMKEEPER, args, {
+      env: environmentOf(args, options),
+      stdin: options.stdin ?? (args[0] === 'send' ? 'yes' : 'ignore'),
+    });
   }
 
   /** The instances of a killed `up` stop a moment after it. This waits for them, because they still use their ports and folders. */

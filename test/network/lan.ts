@@ -4,7 +4,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
-import { RunningProcess } from '../harness/running-process.ts';
+import { type ProcessOptions, RunningProcess } from '../harness/running-process.ts';
 import { NetworkNamespace } from './network-namespace.ts';
 import { type Path, type PathCounts, Switch } from './switch.ts';
 
@@ -103,9 +103,9 @@ export class Lan implements AsyncDisposable {
   }
 
   /** Starts a process on a host. The kernel kills it when this process ends for any reason. */
-  run(name: string, program: string, args: readonly string[]): RunningProcess {
+  run(name: string, program: string, args: readonly string[], options?: ProcessOptions): RunningProcess {
     const { namespace } = this.host(name);
-    return namespace.within(() => new RunningProcess('setpriv', ['--pdeathsig', 'KILL', program, ...args]));
+    return namespace.within(() => new RunningProcess('setpriv', ['--pdeathsig', 'KILL', program, ...args], options));
   }
 
   /** Runs `ip` commands on a host, for example to change its addresses. */

@@ -53,6 +53,8 @@ test("the commands of the peer's tutorial work for an ordinary user", { skip }, 
     const send = await prepareAndStart('anna');
     await send.until('its code', () => CODE.test(send.stdout));
     assert.equal(CODE.exec(await machines.run('ben', next()))?.[0], CODE.exec(send.stdout)![0]);
+    send.tell('y');
+    await send.until('the offer', () => `${send.stdout}${send.stderr}`.includes('whether to accept'));
     await machines.run('ben', next());
     assert.equal((await send.ended()).code, 0);
     assert.equal(await machines.run('ben', next()), 'Lunch at noon?\n');

@@ -104,15 +104,16 @@ test('only the recipients learn anything of what is sent, also after a restart',
     nft('teacher', 'flush ruleset');
     nft('pupil', 'flush ruleset');
     teacher = await startPeer('teacher');
-    const send = run('pupil', 'send', essay.path, '--to', 'teacher', '--confirm');
-    const code = await send.until('a code', () => send.jsonLines.find((line) => line.code)?.code);
+    const send = run('pupil', 'send', essay.path, '--to', 'teacher');
+    const { code } = await eventOf(send, 'confirm');
+    const incoming = await eventOf(teacher, 'code');
+    assert.deepEqual([incoming.name, incoming.code], ['pupil', code]);
+    const accept = run('teacher', 'accept', String(code));
+    await accept.until('its wait', () => accept.stderr.includes('confirms it'));
+    assert.ok(!teacher.stdout.includes(essay.name));
+    send.tell('y');
     const offer = await eventOf(teacher, 'offer');
     assert.deepEqual([offer.name, offer.from, offer.code], [essay.name, 'pupil', code]);
-    assert.equal((await eventOf(send, 'confirm')).code, code);
-    const accept = run('teacher', 'accept', String(code));
-    await send.until('the acceptance', () => send.jsonLines.some(({ state }) => state === 'downloading'));
-    assert.ok(accept.running && !existsSync(path('teacher', 'in', 'from-pupil', essay.name)));
-    send.tell('y');
     await succeeded(accept);
     await succeeded(send);
     essay.sha1 = String(offer.sha1);
@@ -122,12 +123,13 @@ test('only the recipients learn anything of what is sent, also after a restart',
   await t.test('not if the sender says no', async () => {
     const send = run('pupil', 'send', notice.path, '--to', 'teacher', '--confirm');
     const { code } = await eventOf(send, 'confirm');
+    await teacher.until('the code', () => teacher.stdout.includes(String(code)));
     const accept = run('teacher', 'accept', String(code));
-    await send.until('the acceptance', () => send.jsonLines.some(({ state }) => state === 'downloading'));
+    await accept.until('its wait', () => accept.stderr.includes('confirms it'));
     send.tell('n');
     assert.deepEqual([(await accept.ended()).code, (await send.ended()).code], [1, 1]);
     assert.equal(accept.jsonLines.at(-1)?.code, 'NOT_CONFIRMED');
-    assert.ok(!existsSync(path('teacher', 'in', 'from-pupil', notice.name)));
+    assert.ok(!teacher.stdout.includes(notice.name));
   });
 
   await t.test('the recording has everything about a shared file, and nothing about the sent ones', async () => {

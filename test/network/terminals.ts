@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { NOBODY } from '../harness/other-user.ts';
 import { childrenOf, isRunning } from '../harness/processes.ts';
-import type { RunningProcess } from '../harness/running-process.ts';
+import type { ProcessOptions, RunningProcess } from '../harness/running-process.ts';
 import { ROOT } from '../tiers.ts';
 import { CLIENT, type Lan } from './lan.ts';
 
@@ -34,7 +34,7 @@ export class Terminals implements AsyncDisposable {
 
   /** Starts a command that keeps running. */
   start(name: string, line: string): RunningProcess {
-    const process = this.#shell(name, `exec ${line}`);
+    const process = this.#shell(name, `exec ${line}`, { stdin: 'pipe' });
     this.#started.set(process, name);
     return process;
   }
@@ -99,7 +99,7 @@ export class Terminals implements AsyncDisposable {
     }
   }
 
-  #shell(name: string, lines: string): RunningProcess {
+  #shell(name: string, lines: string, options?: ProcessOptions): RunningProcess {
     const home = this.#homeOf(name);
     const program = join(this.#folder, 'program');
     const variables = [
@@ -108,10 +108,15 @@ export class Terminals implements AsyncDisposable {
       `TMPDIR=${join(home, 'tmp')}`,
       ...(process.env.SWARMKEEPER_BUILT_CHECKOUT ? [`SWARMKEEPER_BUILT_CHECKOUT=${program}`] : []),
     ];
-    return this.#lan.run(name, 'unshare', [
-      ...['--mount', '--uts', 'sh', '-c', ENTER, 'sh', ROOT, program, name],
-      ...['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups', '--pdeathsig', 'keep'],
-      ...['env', '-i', '-C', home, ...variables, 'sh', '-ec', lines],
-    ]);
+    return this.#lan.run(
+      name,
+      'unshare',
+      [
+        ...['--mount', '--uts', 'sh', '-c', ENTER, 'sh', ROOT, program, name],
+        ...['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups', '--pdeathsig', 'keep'],
+        ...['env', '-i', '-C', home, ...variables, 'sh', '-ec', lines],
+      ],
+      options,
+    );
   }
 }

@@ -84,7 +84,7 @@ class User implements AsyncDisposable {
   start(...args: string[]): RunningProcess {
     const { program, env = process.env } = this.installation;
     this.called.add(args[0]);
-    return this.#running.use(new RunningProcess(program, args, { env }));
+    return this.#running.use(new RunningProcess(program, args, { env, stdin: args[0] === 'send' ? 'yes' : 'ignore' }));
   }
 
   startAsPeer(...args: string[]): RunningProcess {

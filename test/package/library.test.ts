@@ -148,9 +148,10 @@ test('a program accepts an offer by its code, and then the next one', { skip: mi
       'sender',
       'env',
       command('send', path('notes'), '--to', 'desk', '--data', path('sender')),
+      { stdin: 'yes' },
     );
     const [, code] = await send.until('the code', () => /"code":"(\d{4} \d{4})"/.exec(send.stdout));
-    await peer.until('the offer', () => peer.stdout.includes(code));
+    await peer.until('the offer', () => peer.jsonLines.some((line) => line.event === 'offer' && line.code === code));
     const output = await outputOf(lan.run('desk', 'env', node(path('examples/accept-offer.ts'), code)));
     const [, saved] = /^saved as (.*\/inbox\/from-.*)\n$/.exec(output)!;
     assert.equal(await readFile(join(saved, 'today'), 'utf8'), text);

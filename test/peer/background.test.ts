@@ -93,7 +93,7 @@ test('a peer keeps its labels, folders and key when it is stopped and started ag
   assert.ok(first.key && !key.includes(first.key));
   assert.equal((await run('peer', '--background', '--label', 'room-8')).last.code, 'OTHER_OPTIONS');
   const keyless = await run('send', stage.path('task'), '--to', 'all', '--background', '--without-key');
-  assert.equal(keyless.last.code, 'OTHER_OPTIONS');
+  assert.equal(keyless.last.code, 'NEEDS_KEY');
 
   // Another command finds the key without being told.
   rmSync(stage.path('lab.key'));

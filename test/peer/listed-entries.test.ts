@@ -26,7 +26,7 @@ test('a path with two contents has one row, and its name means both', async (t) 
   const { id } = await (await peer.get(first.torrent)).completed();
   await peer.get(second.torrent, { update: true });
   await waitFor('the update', async () => (await peer.status(second.sha1)).state === 'downloading');
-  await peer.send(stage.path('notes'), ['pc']);
+  await peer.send(stage.path('notes'), ['pc'], { confirm: () => false });
   await peer.share(stage.path('notes'));
   const states = async () => (await peer.list()).map(({ state }) => state);
   const before = await states();

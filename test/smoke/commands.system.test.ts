@@ -92,7 +92,7 @@ test('each command does its job', async (t) => {
     async send() {
       await stage.write('answer.txt', 1_000);
       sender = stage.run('send', stage.path('answer.txt'), '--to', 'all');
-      await sender.until('it shows a code', () => sender.jsonLines.some(({ code }) => code));
+      await sender.until('its offer', () => sender.jsonLines.some(({ state, reason }) => state === 'asked' && !reason));
     },
     async accept() {
       const code = String(sender.jsonLines.findLast(({ code }) => code)!.code);

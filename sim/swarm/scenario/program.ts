@@ -1,6 +1,7 @@
 import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
 import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
 import type { PeerService } from '../../../src/peer/control/service/peer-service.ts';
+import { confirmEveryCode } from '../../../src/peer/control/testing/confirm-codes.ts';
 import { Emitter } from '../../../src/runtime/emitter.ts';
 import { openPeerIn, type PeerSettings } from '../peer-process.ts';
 import type { Access } from '../world/disk.ts';
@@ -108,6 +109,8 @@ export class Program {
         peer.serve({ uploadFolder: '/uploads', machine: { name: machine.hostName, labels: this.labels } }),
       );
       process.requireAlive();
+      // Older releases ask nobody.
+      if (this.open === openPeerIn) confirmEveryCode(peer);
       peer.on((event) => {
         this.#hasNews = true;
         if (event.type !== 'state' || !process.isAlive) return;

@@ -1,4 +1,5 @@
 import type { DeliverySummary, MachineStatus } from '../../../src/peer/control/peer-control.ts';
+import { isOffered } from '../../../src/peer/sending/testing/offer-steps.ts';
 import type { Program } from '../scenario/program.ts';
 import type { Lab, MachineOptions } from './lab.ts';
 
@@ -71,7 +72,7 @@ export class Exam {
   async shows({ machine }: Program, state: MachineStatus['state']): Promise<void> {
     const machines = () => this.teacher.peek((peer) => peer.deliveries.status(peer.contents[0].sha1).machines)!;
     await this.#lab.until(`${machine.name} is ${state}`, () =>
-      machines().some((each) => each.name === machine.name && each.state === state),
+      machines().some((each) => each.name === machine.name && each.state === state && isOffered(each)),
     );
   }
 

@@ -1,7 +1,7 @@
 // What a stored delivery gives to whom after a restart of the sender. `../week/` has the kills and the expiry.
 
 import assert from 'node:assert/strict';
-import { EXAM, Exam, offersOf } from './exam.ts';
+import { Exam, offersOf } from './exam.ts';
 import { simulate } from './simulate.ts';
 
 const namesOf = (machines) => machines.map(({ name }) => name);
@@ -9,7 +9,8 @@ const namesOf = (machines) => machines.map(({ name }) => name);
 simulate('a latecomer is asked, but neither a machine that declined nor one that removed it', async (lab) => {
   const exam = await Exam.open(lab, { key: null });
   const [anna, ben, carl] = await Promise.all(['anna', 'ben', 'carl'].map((name) => exam.pupil(name)));
-  const sha1 = await exam.send('room');
+  await exam.share('room');
+  const [{ sha1 }] = exam.teacher.contents;
   for (const pupil of [anna, ben, carl]) await exam.shows(pupil, 'asked');
   await exam.accept(anna);
   await ben.call(async (_, service) => service.declineOffer(sha1));
@@ -43,26 +44,33 @@ simulate('nothing is offered without the key of the delivery, and it continues w
   await exam.reaches('complete');
 });
 
-simulate('nothing is offered that needed a confirmation', async (lab) => {
-  const exam = await Exam.open(lab, { key: null });
-  await exam.teacher.call((peer) => peer.send(EXAM, ['anna'], { confirm: async () => true }));
-  await exam.restart();
-  assert.equal(exam.summary.state, 'held');
-});
-
-simulate('`all` without a key means only the machines from before', async (lab) => {
+simulate('without a key, a restart holds a private delivery, and sending again completes it', async (lab) => {
   const exam = await Exam.open(lab, { key: null });
   const anna = await exam.pupil('anna');
   await exam.send('all');
   await exam.shows(anna, 'asked');
-  await exam.teacher.stop();
-  const stranger = await exam.pupil('stranger');
-  await exam.teacher.start();
-  assert.ok(await exam.leavesOut(stranger));
+  await exam.restart();
+  assert.ok(await exam.leavesOut(anna));
+  assert.equal(exam.summary.state, 'held');
+  assert.match(exam.summary.missing[0].reason, /without a key.*swarmkeeper send.*swarmkeeper keygen/);
+  await exam.send('all');
   await exam.accept(anna);
-  await exam.reaches('complete');
-  assert.ok(await exam.leavesOut(stranger));
-  assert.equal(exam.summary.total, 1);
+  await exam.reaches('complete', 1);
+  await exam.restart();
+  assert.deepEqual([exam.summary.state, exam.summary.awaited], ['complete', undefined]);
+});
+
+simulate('without a key, a private delivery waits for no machine that is off', async (lab) => {
+  const exam = await Exam.open(lab, { key: null });
+  const [ben] = await exam.known('ben');
+  const anna = await exam.pupil('anna');
+  await exam.send('room');
+  await exam.accept(anna);
+  await exam.reaches('expired', 1);
+  assert.match(exam.summary.missing[0].reason, /without a key.*send it again/);
+  await ben.start();
+  assert.ok(await exam.leavesOut(ben));
+  assert.ok(await exam.leavesOut(await exam.pupil('stranger')));
 });
 
 simulate('only the last targets count, and a withdrawn delivery names them', async (lab) => {

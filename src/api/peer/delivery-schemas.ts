@@ -29,6 +29,10 @@ export const DeliverySchema = z
         '`held`: nothing is offered now, and `missing` says why. `complete`: all machines that were seen so far have it. `incomplete`: it has reached them, but a copy lacks a file, link or folder. `declined`: each that lacks it has declined. These three turn `open` again if one of `awaited` comes',
     }),
     until: z.number().nullable().meta({ description: 'When it expires, Unix time in milliseconds; null for `follow`' }),
+    needsConfirmation: z.boolean().optional().meta({
+      description:
+        'It is private and has no key: see `codes` of the peer. It expires as soon as no machine is at work or being asked',
+    }),
     done: count,
     total: count.meta({ description: 'Machines. A target that nobody answers to counts as one' }),
     missing: z.array(z.object({ ...machine, reason: z.string() })),

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
+import { CodeAnswerSchema, CodeParamsSchema } from './code-schemas.ts';
 import { NearbyMachinesSchema } from './machine-schemas.ts';
 import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
@@ -75,6 +76,22 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
       },
       handler: async ({ params: { sha1 }, query: { id } }, reply) => {
         service.declineOffer(sha1, id);
+        return reply.status(204).send();
+      },
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/codes/:id',
+      schema: {
+        operationId: 'confirmCode',
+        summary: 'Confirm or reject a code from `codes.toConfirm` of `getPeer`; without a key, nothing is sent before',
+        params: CodeParamsSchema,
+        body: CodeAnswerSchema,
+        response: { 204: z.void(), 404: ErrorSchema },
+      },
+      handler: async ({ params: { id }, body: { isSame } }, reply) => {
+        peer.deliveries.questions.answer(id, isSame);
         return reply.status(204).send();
       },
     });

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { MAX_SAMPLES } from '../../peer/control/limits.ts';
+import { CodesSchema } from './code-schemas.ts';
 import { bytes } from './field-schemas.ts';
 
 export const PeerIdentitySchema = z
@@ -84,6 +85,7 @@ export const PeerStatusSchema = z
     }),
     uploads: z.string().meta({ description: 'Folder for uploaded files' }),
     rates: RatesSchema,
+    codes: CodesSchema,
   })
   .meta({ id: 'PeerStatus' });
 export type PeerStatus = z.infer<typeof PeerStatusSchema>;

@@ -4,12 +4,11 @@
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/private-sender.ts';
 import type { ChunkPage } from '../store/database.ts';
 import { AwaitedNames } from './awaited-names.ts';
 import { contentHandle, pathOf, sharedContent } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
-import { Deliveries } from './deliveries/deliveries.ts';
+import { type Confirming, Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
 import type { TryOptions } from './deliveries/delivery-tries.ts';
 import { delivery } from './deliveries/delivery-wait.ts';
@@ -46,7 +45,7 @@ import { type Asked, UserMemory, type UserMemoryOptions } from './user-memory.ts
 import type { WebDownloads, WebDownloadsOptions } from './web-downloads.ts';
 
 /** News about trackers, clusters and the network. */
-export type { CodeQuestion, LocalGetOptions, PeerNotice, StatusWatch, TorrentBytes };
+export type { LocalGetOptions, PeerNotice, StatusWatch, TorrentBytes };
 
 export interface LocalPeerOptions extends WebDownloadsOptions {
   /** The cluster's key. Machines that have the same accept each other's offers without asking. */
@@ -62,7 +61,7 @@ export interface LocalPeerOptions extends WebDownloadsOptions {
   readonly release?: () => Promise<void>;
 }
 
-export type LocalSendOptions = SendOptions & TryOptions & Pick<PrivateSenderOptions, 'confirm'>;
+export type LocalSendOptions = SendOptions & TryOptions & Confirming;
 
 export class LocalPeer implements PeerControl {
   readonly deliveries: Deliveries;
@@ -109,10 +108,10 @@ export class LocalPeer implements PeerControl {
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
     const { exclude, followLinks, onFound, onProgress, signal } = options;
-    const { confirm, update, keepEdits, keepOthers } = options;
+    const { confirm, confirmations, update, keepEdits, keepOthers } = options;
     const { leaveOutChanging, steady, lastTry } = options;
     const hashing = { exclude, followLinks, onFound, onProgress, signal, leaveOutChanging, steady };
-    const sent = { to, confirm, update, keepEdits, keepOthers, lastTry };
+    const sent = { to, confirm, confirmations, update, keepEdits, keepOthers, lastTry };
     const { magnet: _, ...content } = await this.#share(path, { ...hashing, ...sent });
     return { ...content, ...this.#delivery(content.sha1) };
   }
@@ -227,7 +226,8 @@ export class LocalPeer implements PeerControl {
     const mode = modeFrom(options);
     const { entries } = this.#peer.paths;
     if (!content.sent) await entries.audiences.allowHere(entries.of(content));
-    await this.deliveries.deliver(content, to, mode, { keepOthers: options.keepOthers, lastTry: options.lastTry });
+    const { keepOthers, lastTry, confirm } = options;
+    await this.deliveries.deliver(content, to, mode, { keepOthers, lastTry, confirm });
     return this.#delivery(this.#sha1Of(sha1));
   }
 

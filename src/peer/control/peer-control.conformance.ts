@@ -21,7 +21,7 @@ import { TestSite } from '../urls/testing/test-site.ts';
 import { realWeb } from '../urls/web.ts';
 import type { LocalPeer } from './local-peer.ts';
 import { openPeer } from './open-peer.ts';
-import type { GetOptions, PeerControl, PeerEvent } from './peer-control.ts';
+import type { CodeQuestion, GetOptions, PeerControl, PeerEvent } from './peer-control.ts';
 
 /** Nobody has this content. */
 const UNKNOWN = '7'.repeat(40);
@@ -330,10 +330,19 @@ export function peerControlConformance(
       const pupil = await open('pupil');
       const service = await pupil.serve({ uploadFolder: path('up'), machine: { name: 'lab-2', labels: [] } });
       const file = await write('own/marks');
-      const sent = await peer.send(relative('.', file), ['lab-2']);
+      await assert.rejects(peer.send(file, ['lab-2']), { code: 'NEEDS_KEY', message: /swarmkeeper keygen/ });
+      const codes: string[] = [];
+      const confirm = async ({ code }: CodeQuestion) => {
+        await waitFor('the code there', () => service.status.codes.incoming[0]?.code === code);
+        codes.push(code);
+        return true;
+      };
+      const sent = await peer.send(relative('.', file), ['lab-2'], { confirm });
       const { sha1 } = sent;
       assert.deepEqual([sent.name, sent.size, 'magnet' in sent], ['marks', 40_000, false]);
-      const code = await waitFor('the code', async () => (await sent.machines())[0].code);
+      await waitFor('the offer', () => service.offers.length > 0);
+      const [code] = codes;
+      assert.equal((await sent.machines())[0].code, code);
       assert.deepEqual(
         service.offers.map((offer) => [offer.sha1, offer.code, offer.isPrivate]),
         [[sha1, code, true]],
@@ -346,12 +355,13 @@ export function peerControlConformance(
         assert.deepEqual([isPrivate, sentBy], [true, hostname()]);
         await assert.rejects(side.torrent(sha1), { code: 'PRIVATE' });
       }
-      // It is the same content, so the user is not asked again.
-      const again = await peer.send(file, ['lab-2']);
+      await assert.rejects(peer.offer(sha1, ['lab-2']), { code: 'NEEDS_KEY' });
+      // It is the same content, so only the sender is asked again.
+      const again = await peer.send(file, ['lab-2'], { confirm });
       await waitFor('the second report', async () => (await again.machines())[0].state === 'done');
       assert.deepEqual([again.sha1, service.offers], [sha1, []]);
       assert.notEqual((await peer.share(file)).sha1, sha1);
-      await assert.rejects(peer.send(file, []), { code: 'BAD_REQUEST' });
+      await assert.rejects(peer.send(file, [], { confirm }), { code: 'BAD_REQUEST' });
     });
 
     test('updates a download in place, names what it keeps, and brings the previous version back', async () => {

@@ -21,13 +21,14 @@ type Request = ShareOptions &
 
 /** @throws {PeerError} BAD_REQUEST; as `Paths.share` and `Deliveries.deliver` */
 export async function startShare(peer: Peer, deliveries: Deliveries, path: string, options: Request): ReturnType<Hash> {
-  const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to, confirm } = options;
+  const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to } = options;
   const { paths } = peer;
   const { signal } = options;
   const isPublic = !isPrivate && !to;
   if (options.watch && !isPublic) throw new PeerError('BAD_REQUEST', 'a private content cannot be watched');
   if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
   if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
+  if (to) deliveries.requireKeyOrUser(options);
   const { update, keepEdits } = options;
   const mode = modeFrom({ update, keepEdits });
   if (mode !== 'plain' && !to) {
@@ -81,8 +82,8 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
     const note = { sha1: options.areChoicesUnknown ? undefined : sha1, exclude, ticks, followLinks };
     await notes.add(resolve(path), note, willOffer);
   }
-  const { keepOthers, lastTry } = options;
-  const choices = { others, confirm, circle, again, series, answeredItem, keepOthers, lastTry };
+  const { keepOthers, lastTry, confirm, confirmations } = options;
+  const choices = { others, confirm, confirmations, circle, again, series, answeredItem, keepOthers, lastTry };
   if (order) await deliveries.deliver(content, order.to, order.mode, choices, known);
   return {
     sha1,

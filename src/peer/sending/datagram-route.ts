@@ -38,7 +38,6 @@ export class DatagramRoute implements OfferRoute {
   readonly isPrivate = false;
   readonly code = undefined;
   readonly isOver = false;
-  readonly awaitsConfirmation = false;
   isProven = false;
   readonly #options: DatagramRouteOptions;
   readonly #challenge: Uint8Array;

@@ -6,6 +6,7 @@ import { generateMemberKey, type MemberKey } from '../../cluster/transport/membe
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Room } from '../control/testing/room.ts';
 import { ContentOffers, type OfferedContent } from './content-offers.ts';
+import { Confirmations } from './private/confirmations.ts';
 import { PrivateSender } from './private/private-sender.ts';
 import type { Recipient } from './recipient-row.ts';
 import { Recipients } from './recipients.ts';
@@ -35,6 +36,7 @@ async function liar(t: TestContext, key: MemberKey | null) {
 }
 
 const termsFor = () => ({ mode: 'plain' });
+const confirmations = new Confirmations(() => true);
 
 describe('What the user has accepted is what arrives', { concurrency: true }, () => {
   for (const verb of ['share', 'send']) {
@@ -46,7 +48,7 @@ describe('What the user has accepted is what arrives', { concurrency: true }, ()
       const { content } = await sender.peer.paths.share(write('setup.run'), { sentBy });
       const accepted = async (name: string, size: number) => {
         const carrier = sentBy
-          ? new PrivateSender({ peer: sender.peer, key: null, content, to: ['teacher'], termsFor })
+          ? new PrivateSender({ peer: sender.peer, key: null, content, to: ['teacher'], termsFor, confirmations })
           : undefined;
         const reported = offer({ infoHash: content.infoHash, name, size }, carrier);
         const { id } = await waitFor('the offer', () =>
@@ -105,7 +107,7 @@ describe('An offer of a private content is answered like one of an unknown conte
       for (const isSent of [false, true]) {
         const answers = [randomBytes(20), ...secrets.map(({ infoHash }) => infoHash)].map(async (infoHash) => {
           const carrier = isSent
-            ? new PrivateSender({ peer: sender.peer, key, content, to: ['teacher'], termsFor })
+            ? new PrivateSender({ peer: sender.peer, key, content, to: ['teacher'], termsFor, confirmations })
             : undefined;
           const { bytesDone, reason } = await offer(
             { infoHash, name: 'x', size: 1 },

@@ -3,7 +3,6 @@ import { CodedError } from '../../runtime/coded-error.ts';
 /** An offer cannot be accepted. */
 export class OfferError extends CodedError<
   | 'SENDER_GONE'
-  | 'NOT_CONFIRMED'
   | 'NOT_AS_OFFERED'
   | 'AMBIGUOUS_OFFER'
   | 'NOT_IN_BULK'

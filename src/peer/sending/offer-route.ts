@@ -50,8 +50,6 @@ export interface OfferRoute {
   readonly isProven: boolean;
   /** True once nothing can arrive this way any more. */
   readonly isOver: boolean;
-  /** True while the sender's user must still confirm the code. */
-  readonly awaitsConfirmation: boolean;
 
   /** Returns whether the sender may learn that the peer has this content. */
   maySee(content: PeerContent): boolean;
@@ -65,7 +63,7 @@ export interface OfferRoute {
   arrivalOf(offer: Offer, chosen?: string): Arrival;
   /**
    * Obtains what an accepted arrival needs before it can start, and then starts it.
-   * @throws {OfferError} if the sender has refused or is gone; {PeerError} if another process has the path; as `start`
+   * @throws {OfferError} if the sender is gone; {PeerError} if another process has the path; as `start`
    */
   withAccess<Result>(arrival: Arrival, start: (arrival: Arrival) => Promise<Result>): Promise<Result>;
   /** Takes the present state, as often as it may have changed. Also keeps `supplied` in touch with the sender. */

@@ -109,8 +109,6 @@ type State =
   | { readonly name: 'checking' }
   /** The user is asked whether to get the content, or to complete one that the peer has. */
   | { readonly name: 'asking'; readonly question: 'get' | 'complete' }
-  /** The user only sees the code, until the sender's user has confirmed it. */
-  | { readonly name: 'comparing'; readonly entryId: string | undefined }
   /** It is accepted. The content is being added or checked, so its own state proves nothing yet. */
   | { readonly name: 'starting' }
   | Accepted
@@ -175,8 +173,7 @@ export class ReceivedOffer {
   }
 
   get waitsForUser(): boolean {
-    const { name } = this.#state;
-    if (name !== 'asking' && name !== 'comparing') return false;
+    if (this.#state.name !== 'asking') return false;
     return !this.#isExpired && !this.route.isOver && this.#fetchedByUser === undefined;
   }
 
@@ -355,8 +352,6 @@ export class ReceivedOffer {
       if (earlier) this.acceptUnattended(earlier.#chosen);
       else if (this.#reception.key === null) this.#considerStranger();
       else if (this.route.isProven) this.acceptUnattended();
-    } else if (state.name === 'comparing' && !this.route.awaitsConfirmation) {
-      this.#enter({ name: 'accepted', entryId: state.entryId });
     } else if (isNews && this.waitsForUser) this.#reception.onOffer?.(this.shown);
   }
 
@@ -401,7 +396,6 @@ export class ReceivedOffer {
     );
     const needsSender = content.state !== 'seeding';
     if (checked === 'needs consent' || (needsSender && !route.maySupply(content))) return asking;
-    if (needsSender && route.awaitsConfirmation && checked.failure === undefined) return { name: 'comparing', entryId };
     return { name: 'accepted', entryId, ...checked };
   }
 
@@ -492,7 +486,6 @@ export class ReceivedOffer {
     switch (state.name) {
       case 'new':
       case 'asking':
-      case 'comparing':
         return { ...NOTHING, state: 'asked' };
       case 'checking':
       case 'starting':

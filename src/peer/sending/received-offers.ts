@@ -15,7 +15,7 @@ import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
 import type { ForeignOffer, Offer } from './offer-messages.ts';
 import type { OfferRoute } from './offer-route.ts';
 import { ForeignOffers } from './other-protocol.ts';
-import { PrivateReceiver } from './private/private-receiver.ts';
+import { type IncomingCode, PrivateReceiver, type PrivateReceiverOptions } from './private/private-receiver.ts';
 import { NOTHING } from './received-content.ts';
 import {
   EXPIRED_MS,
@@ -42,11 +42,12 @@ const NOT_IN_BULK: Partial<Record<DeliveryMode, string>> = {
   follow: 'it will keep changing',
 };
 
-export type { UndecidedOffer };
+export type { IncomingCode, UndecidedOffer };
 
 export interface ReceivedOffersOptions
   extends ReceivingOptions,
     Pick<DatagramRouteOptions, 'downloads' | 'exclusively'>,
+    Pick<PrivateReceiverOptions, 'onCode'>,
     Pick<OfferListenerOptions, 'machine' | 'named'> {}
 
 /**
@@ -105,6 +106,11 @@ export class ReceivedOffers {
   get undecided(): readonly UndecidedOffer[] {
     const waiting = [...this.#offers.values()].filter((each) => each.waitsForUser);
     return waiting.filter((each) => waiting.find((other) => looksSame(other, each)) === each).map((each) => each.shown);
+  }
+
+  /** The codes that their senders have yet to confirm. */
+  get codes(): IncomingCode[] {
+    return this.#invitations.codes;
   }
 
   /**
@@ -191,7 +197,7 @@ export class ReceivedOffers {
     if (this.#invitations.hasChannel(invitation)) return;
     const report = this.#listener.reportOf(invitation, names, { ...NOTHING, state: 'asked' });
     this.#listener.send(report, from);
-    this.#invitations.invited(invitation, from.host, names[0]);
+    this.#invitations.invited(invitation, from.host, names[0], report);
   }
 
   /** Returns the targets that include this machine. A sender names an address only to the machine that has it. */

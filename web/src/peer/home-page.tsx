@@ -5,6 +5,7 @@ import { DownloadsCard } from './downloads/downloads-card.tsx';
 import { AwaitedCard } from './following/awaited-card.tsx';
 import { ReceivedCard } from './hand-ins/received-card.tsx';
 import { peer } from './live/peer-live.ts';
+import { IncomingCodesCard } from './offers/code-cards.tsx';
 import { OffersCard } from './offers/offers-card.tsx';
 import { ReachBanner } from './reach.tsx';
 import { RoomCard } from './room/room-card.tsx';
@@ -17,6 +18,7 @@ export function HomePage() {
     <Page title={name} heading={<Name value={name} />} note={<About />} actions={<StopButton />}>
       {peer.contents.value.length === 0 && <ReachBanner />}
       <OffersCard />
+      <IncomingCodesCard />
       <ReceivedCard />
       <RoomCard />
       <AwaitedCard />

@@ -16,6 +16,7 @@ import { ContentPage } from './downloads/content-page.tsx';
 import { AnswersPage } from './hand-ins/answers-page.tsx';
 import { HomePage } from './home-page.tsx';
 import { connection, hasOtherRelease, isKnown, peer } from './live/peer-live.ts';
+import { ConfirmCodesCard } from './offers/code-cards.tsx';
 import { OtherRelease } from './other-release.tsx';
 import { OpenPreviews } from './preview/preview-dialog.tsx';
 import { SettingsPage } from './settings/settings-page.tsx';
@@ -137,6 +138,7 @@ function PeerBanners() {
   const { tracker, clusterNotice, networkNotice } = peer.status.value ?? {};
   return (
     <>
+      <ConfirmCodesCard />
       {networkNotice && (
         <Banner tone="warning" title="Other machines may not be found">
           <Notice text={networkNotice} />

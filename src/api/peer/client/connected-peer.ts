@@ -8,9 +8,11 @@ import type { NameRequest } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
 import { ContentEvents } from '../../../peer/control/content-events.ts';
 import { delivery } from '../../../peer/control/deliveries/delivery-wait.ts';
+import { needsKeyError } from '../../../peer/control/deliveries/needs-key.ts';
 import { isDigestPath } from '../../../peer/control/digest-text.ts';
 import type { LocalGetOptions } from '../../../peer/control/local-peer.ts';
 import type {
+  Confirm,
   ContentHandle,
   ContentStatus,
   Delivery,
@@ -36,6 +38,7 @@ import { Backoff } from '../../../runtime/backoff.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import type { CodesView } from '../code-schemas.ts';
 import { HandInsSchema, type HandInsView } from '../delivery-schemas.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
 import { AwaitedNameSchema, AwaitedNamesSchema, type AwaitedNameView, FollowersSchema } from '../following-schemas.ts';
@@ -55,6 +58,7 @@ import {
   ShareSchema,
   StallReplySchema,
 } from '../peer-schemas.ts';
+import { answerCodes } from './answer-codes.ts';
 import { type Asking, type PeerConnection, parsed } from './peer-connection.ts';
 
 /** How soon, and how seldom at most, to ask how far a share is. */
@@ -91,7 +95,9 @@ export class ConnectedPeer implements PeerControl {
       keepEdits: options.keepEdits,
       keepOthers: options.keepOthers,
     };
+    if (!options.confirm) await this.#requireKey();
     const { magnet: _, ...content } = await this.#share(path, hashing, sent);
+    if (options.confirm) await this.#confirmWith(options.confirm, content.sha1);
     return { ...content, ...this.#delivery(content.sha1) };
   }
 
@@ -269,8 +275,37 @@ export class ConnectedPeer implements PeerControl {
       keepEdits: options.keepEdits,
       keepOthers: options.keepOthers,
     };
+    if (!options.confirm && (await this.status(sha1)).sentBy !== undefined) await this.#requireKey();
     await this.#bytes('PUT', `${at(sha1)}/machines`, { body });
+    if (options.confirm) await this.#confirmWith(options.confirm, sha1);
     return this.#delivery(sha1);
+  }
+
+  async codes(): Promise<CodesView> {
+    return (await this.#json('GET', '/peer', PeerStatusSchema)).codes;
+  }
+
+  /** @throws {PeerError} NEEDS_KEY */
+  async #requireKey(): Promise<void> {
+    const { machine } = await this.#json('GET', '/peer', PeerStatusSchema);
+    if (machine?.hasKey === false) throw needsKeyError();
+  }
+
+  /** Answers for the present delivery of a content, and for no later one. */
+  async #confirmWith(confirm: Confirm, id: string): Promise<void> {
+    const { sha1, delivery: first } = await this.status(id);
+    if (!first?.needsConfirmation) return;
+    const questions = async () => {
+      const { toConfirm } = await this.codes();
+      const { state, until } = (await this.status(sha1)).delivery ?? {};
+      const isGoing = until === first.until && (state === 'open' || state === 'held');
+      return isGoing ? toConfirm.filter((each) => each.sha1 === sha1) : undefined;
+    };
+    const answer = (question: string, isSame: boolean) =>
+      this.#bytes('POST', `/codes/${question}`, { body: { isSame } });
+    const scope = this.#scope.child();
+    // `completed` reports it if the peer or the content is gone.
+    void Promise.allSettled([answerCodes({ questions, answer }, confirm, scope)]).then(() => scope.close());
   }
 
   /** Returns the targets that mean only the peer's own machine. */
@@ -288,7 +323,7 @@ export class ConnectedPeer implements PeerControl {
     return (await this.#json('GET', '/offers', OffersSchema)).offers;
   }
 
-  /** Resolves when the download has begun. The sender's user may have to confirm the code first. */
+  /** Resolves when the download has begun. */
   async accept(sha1: string, folder?: string, id?: string, inBulk?: true): Promise<ContentStatus> {
     const body = { folder: folder === undefined ? undefined : resolve(folder), inBulk };
     return await this.#json('POST', `/offers/${sha1}/accept${offerQuery(id)}`, PeerContentSchema, {

@@ -10,10 +10,8 @@ import { allOrReport, printFailure } from '../all-or-report.ts';
 import { runningPeerCommand, withRunningPeer } from '../running/with-running-peer.ts';
 import { shortSha1 } from '../short-sha1.ts';
 import { acceptAdvice, acceptCall, chosenOffers } from './chosen-offers.ts';
+import { awaitOfferOf, printIncomingCodes } from './incoming-codes.ts';
 import { codeText, effectsOf, FOLLOW_WARNING } from './offer-lines.ts';
-
-/** An answer that takes longer probably waits for the user of `send --confirm`. */
-const PROMPT_MS = 1_500;
 
 interface Deciding {
   readonly peer: ConnectedPeer;
@@ -39,7 +37,10 @@ export function acceptCommand() {
       if (isList && (decline || output !== undefined))
         command.error('error: name an offer or a machine, or give --all');
       await withRunningPeer(which, async (peer) => {
+        await awaitOfferOf(peer, words.join(' '));
+        const hasCodes = await printIncomingCodes(peer, json);
         const waiting = await peer.offers();
+        if (words.length === 0 && waiting.length === 0 && hasCodes) return;
         if (isList || (words.length === 0 && waiting.length === 0)) return printOffers(waiting, json);
         const { offers, inBulk } =
           words.length === 0 ? { offers: waiting, inBulk: true } : chosenOffers(waiting, words.join(' '), all);
@@ -58,18 +59,18 @@ async function declineOne(offer: OfferView, { peer, json }: Deciding): Promise<v
 }
 
 async function acceptOne(offer: OfferView, { peer, json, output }: Deciding): Promise<void> {
-  const { folder } = await withCode(offer, peer.accept(offer.sha1, output, offer.id));
+  const { folder } = await peer.accept(offer.sha1, output, offer.id);
   if (json) return printJson({ event: 'accepted', ...offer, folder });
   printLine(`Accepted ${called(offer)}; the peer downloads it to ${shownPath(folder)}`);
   if (offer.isFollowed) printLine(FOLLOW_WARNING);
 }
 
-/** Nobody has compared the codes, so they are printed: the users can still do that. */
+/** This user has compared no code, so they are printed: the users can still do that. */
 async function acceptInBulk(offers: readonly OfferView[], { peer, json, waiting, output }: Deciding): Promise<void> {
   let count = 0;
   try {
     await eachOffer(offers, json, async (offer) => {
-      const { folder } = await withCode(offer, peer.accept(offer.sha1, output, offer.id, true)).catch((error) => {
+      const { folder } = await peer.accept(offer.sha1, output, offer.id, true).catch((error) => {
         throw notAccepted(offer, waiting, error);
       });
       count++;
@@ -87,14 +88,6 @@ async function acceptInBulk(offers: readonly OfferView[], { peer, json, waiting,
 function notAccepted(offer: OfferView, waiting: readonly OfferView[], { code, message }: CommandError): CommandError {
   const why = code === 'NOT_IN_BULK' ? `${message}: run \`${acceptCall(offer, waiting)}\`` : message;
   return new CommandError(code ?? 'INTERNAL', `${called(offer)} is not accepted: ${why}`);
-}
-
-/** Shows the code if the answer is late. An accepted offer is no longer listed, and the sender's user may need it. */
-async function withCode<Result>(offer: OfferView, accepted: Promise<Result>): Promise<Result> {
-  const tell = () =>
-    printError(`${codeText(offer.code)}: waiting for ${shownName(offer.from)}, whose user may have to confirm it`);
-  const timer = offer.code === undefined ? undefined : setTimeout(tell, PROMPT_MS);
-  return await accepted.finally(() => clearTimeout(timer));
 }
 
 /** @throws as `allOrReport` */

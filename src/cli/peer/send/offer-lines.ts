@@ -1,7 +1,7 @@
 // What the users of both machines read about an offer. The code always comes first, before anything that a stranger has chosen.
 
-import type { CodeQuestion } from '../../../peer/control/local-peer.ts';
-import type { UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
+import type { CodeQuestion } from '../../../peer/control/peer-control.ts';
+import type { IncomingCode, UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { formatBytes } from '../../terminal/table.ts';
 
@@ -45,15 +45,20 @@ export function offerLine(offer: UndecidedOffer, url: string): string {
   ].join(' ');
 }
 
+/** For the recipient, before the offer. */
+export function incomingLine({ name, host, code }: IncomingCode): string {
+  return `Code ${code}: ${shownName(name)} (${host}) wants to send you something, and must confirm this code first.`;
+}
+
 /** For the sender. */
 export function askedLine(machine: string, content: string, code: string | undefined): string {
   const asks = `${shownName(machine)} asks its user whether to accept ${shownName(content)}`;
   return code === undefined ? asks : `Code ${code}: ${asks}; both of you must see this code`;
 }
 
-/** For the user of `send --confirm`. */
-export function questionLine({ name, host, code }: CodeQuestion): string {
-  return `Code ${code}: does ${shownName(name)} (${host}) show the same? Type y or n, and Enter.`;
+/** For a sender without a key. */
+export function questionLine({ name, host, code }: Omit<CodeQuestion, 'signal'>): string {
+  return `Code ${code}: does ${shownName(name)} (${host}) show the same, on its pages or with \`swarmkeeper accept\`? Type y or n, and Enter.`;
 }
 
 export function replacedFiles(count: number): string {

@@ -26,22 +26,20 @@ export function declareSend() {
     )
     .addOption(withoutKeyOption())
     .addOption(
-      new Option('--confirm', 'Without a key: send nothing to a machine until you have confirmed its code').conflicts(
-        'background',
-      ),
+      new Option('--confirm', 'Confirm the code of each machine, even if you have saved a key').conflicts('background'),
     )
     .addOption(updateOption())
     .addOption(keepEditsOption())
     .option(
       '--background',
-      'Let your peer send it, start that peer if necessary, and return without waiting. Machines that are off get it when they return, within 8 days',
+      'Let your peer send it, start that peer if necessary, and return without waiting. Machines that are off get it when they return, within 8 days. Needs a key',
     )
     .addOption(new Option('--wait', 'The default').conflicts('background').hideHelp())
     .addOption(timeoutOption())
     .addHelpText(
       'after',
-      '\nOnly the recipients learn the names and get the bytes. Without a key, both sides show a code, and the user of the\n' +
-        'other machine accepts if the codes are equal. Any machine can claim a name, so use a key or --confirm for secrets.\n' +
+      '\nOnly the recipients learn the names and get the bytes. Without a key, both sides show a code. You confirm that it is\n' +
+        'the same, and then the other user accepts. Scripts and --background need a key; see `swarmkeeper key --help`.\n' +
         'The exit code is 0 if every machine has every byte.\n' +
         '\nExample:\n  swarmkeeper send answer.txt --to teacher\n  swarmkeeper send exam/ --to room-7 --keep-edits --key-file lab.key',
     );

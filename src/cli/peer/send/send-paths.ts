@@ -4,8 +4,10 @@ import { basename, resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { readMemberKey } from '../../../cluster/transport/read-member-key.ts';
 import { DeliveryTries, type TryOptions } from '../../../peer/control/deliveries/delivery-tries.ts';
+import { HOW_TO_MAKE_A_KEY } from '../../../peer/control/deliveries/needs-key.ts';
 import type { LocalSendOptions } from '../../../peer/control/local-peer.ts';
 import type { SentContent } from '../../../peer/control/peer-control.ts';
+import { Confirmations } from '../../../peer/sending/private/confirmations.ts';
 import { CommandError } from '../../command-error.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
@@ -32,27 +34,43 @@ export async function sendPaths(
   if (options.confirm && key) command.error('error: with a key there is no code to confirm; leave out --confirm');
   const resolved = [...new Set(paths.map((path) => resolve(path)))];
   if (options.update) refuseSameNames(resolved, command);
+  if (options.background && !key && !options.dryRun) await requirePeerWithKey(options);
   await lookFirst(resolved, options, command, key);
   if (options.dryRun) return;
-  await withSourcePeer(options, command, key, (source) => sendAll(resolved, source, options));
+  await withSourcePeer(options, command, key, (source) => sendAll(resolved, source, options, key !== null));
+}
+
+/** The running peer may have a key that is not saved. @throws {CommandError} NEEDS_KEY */
+async function requirePeerWithKey(options: SendOptions): Promise<void> {
+  const { dataOfPeer } = await import('../running/peer-data.ts');
+  const { describeRunningPeer } = await import('../running/peer-description.ts');
+  const running = options.withoutKey ? undefined : await describeRunningPeer(await dataOfPeer(options));
+  if (running?.key) return;
+  throw new CommandError(
+    'NEEDS_KEY',
+    `--background needs a key, because nobody is there to confirm the codes. Leave out --background, or make a key: ${HOW_TO_MAKE_A_KEY}`,
+  );
 }
 
 /** @throws {CommandError} INTERRUPTED, INCOMPLETE; as `allOrReport` and `SendToMachines.everywhere` */
-async function sendAll(paths: readonly string[], source: SourcePeer, options: SendOptions): Promise<void> {
+async function sendAll(
+  paths: readonly string[],
+  source: SourcePeer,
+  options: SendOptions,
+  hasKey: boolean,
+): Promise<void> {
   const { isOwn, peer, view, signal, signalled } = source;
   const machines = isOwn ? new SendToMachines(peer, view, options.json === true) : undefined;
-  const questions = options.confirm && new CodeQuestions(view);
-  if (machines) {
-    machines.showsCodes = !questions;
-    for (const line of keyHints()) view.hint(line);
-  }
+  const questions = isOwn && !hasKey ? new CodeQuestions(view) : undefined;
+  const confirmations = questions && new Confirmations(questions.ask);
+  if (machines) for (const line of keyHints()) view.hint(line);
   const leftOut = new LeftOutFiles(view);
   let last: SentContent | undefined;
   try {
     const sendEach = (from: SourcePeer) =>
       forEachPath(paths, from, async (path) => {
         const sendOnce = async (tried: TryOptions | undefined) => {
-          const content = await send(path, from, options, { ...tried, confirm: questions?.ask }, leftOut);
+          const content = await send(path, from, options, { ...tried, confirmations }, leftOut);
           if (isOwn) view.show(peer.content(content.sha1));
           return content;
         };
@@ -81,7 +99,7 @@ async function send(
   path: string,
   { peer, port, view, signal, keepOthers, leaveOutChanging, to }: SourcePeer,
   options: SendOptions,
-  local: Pick<LocalSendOptions, 'confirm'> & TryOptions,
+  local: Pick<LocalSendOptions, 'confirmations'> & TryOptions,
   leftOut: LeftOutFiles,
 ): Promise<SentContent> {
   const row = view.hashing(basename(path));

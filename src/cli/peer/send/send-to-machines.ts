@@ -52,8 +52,6 @@ interface Sent {
 
 /** Tells the user how far the machines are with the contents of one command. */
 export class SendToMachines {
-  /** False if the user is asked about each code, and so sees it anyway. */
-  showsCodes = true;
   /** Emits when a further try of a path has begun, or has failed to. */
   readonly retried = new Emitter();
   readonly #peer: LocalPeer;
@@ -294,7 +292,8 @@ export class SendToMachines {
     const { stall, replacedSource, needsUpgrade, isAmbiguous, lacks } = machine;
     const arrival = { replaced, replacedSource, savedAs, isBeside, edits, lacks };
     if (this.#json) printJson({ ...json, mistake, isAmbiguous, needsUpgrade, ...arrival, stall });
-    else if (state === 'asked' && this.showsCodes) this.#view.hint(askedLine(machine.name, name, code));
+    // With a reason, it is the sender who is being asked.
+    else if (state === 'asked' && reason === null) this.#view.hint(askedLine(machine.name, name, code));
     else if (this.#purpose === 'wait' && !(needsUpgrade && this.#isWorthAWarning)) return;
     else if (state === 'done') this.#view.hint(`${called} ${this.#purpose === 'follow' ? 'follows' : 'has'} ${name}`);
     else if (state === 'incomplete') this.#view.warn(`${called} has only part of ${name}: ${stateText(machine, size)}`);

@@ -30,7 +30,7 @@ export async function tellHandedOver(
     if (machine.reason !== null && !machine.isAmbiguous) view.warn(silentLine(machine));
   if (machines.length > 0 && machines.every(({ mistake }) => mistake))
     view.warn('nothing is sent until you correct that');
-  else view.hint('Your peer sends it now. `swarmkeeper list` shows who lacks it, and any codes to compare.');
+  else view.hint('Your peer sends it now. `swarmkeeper list` shows who lacks it.');
   const lines = machines.filter(({ needsUpgrade, isAmbiguous }) => needsUpgrade || isAmbiguous).map(silentLine);
   if (lines.length > 0) throw Object.assign(new CommandError('NOT_EVERYWHERE', lines.join('; ')), { lines });
 }

@@ -182,6 +182,7 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
     optionsFolder: optionsFolder(options.data),
     keyOverruledBy: keyOverruledBy(options),
     onOffer: (offer) => news.offerWaits(offer),
+    onCode: (incoming) => news.codeWaits(incoming),
   });
   const { downloads, uploads } = service.status;
   const token = newToken();

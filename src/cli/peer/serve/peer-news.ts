@@ -1,11 +1,11 @@
 import { pathOf } from '../../../peer/control/completion.ts';
 import { isIncomplete } from '../../../peer/control/left-out.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
-import type { UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
+import type { IncomingCode, UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { FollowingNews } from '../following/following-news.ts';
-import { offerLine, replacedFiles } from '../send/offer-lines.ts';
+import { incomingLine, offerLine, replacedFiles } from '../send/offer-lines.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
@@ -32,6 +32,10 @@ export class PeerNews {
   /** @param url of the pages */
   begin(url: string): void {
     this.#url.resolve(url);
+  }
+
+  codeWaits(incoming: IncomingCode): void {
+    this.#print(() => incomingLine(incoming), { event: 'code', ...incoming });
   }
 
   offerWaits(offer: UndecidedOffer): void {

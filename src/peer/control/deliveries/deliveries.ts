@@ -16,6 +16,7 @@ import type { ContentOffers, ContentOffersOptions } from '../../sending/content-
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
 import { upgradeReasonOf } from '../../sending/other-protocol.ts';
+import { Confirmations } from '../../sending/private/confirmations.ts';
 import { circleOf, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
 import { coversTarget } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
@@ -30,6 +31,8 @@ import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
 import { ofOtherEntries, withOrders } from './equal-paths.ts';
 import { latecomersOf } from './latecomers.ts';
+import { needsKeyError } from './needs-key.ts';
+import { OpenQuestions } from './open-questions.ts';
 import { pinnedRecord } from './pinned-record.ts';
 import { seenFileIn } from './remembered-machines.ts';
 import type { RoomDelivery } from './room.ts';
@@ -44,7 +47,10 @@ export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
   readonly receivingFolder?: string | undefined;
 }
 
-interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'>, HandOutChoices {
+/** Without a key, one of these answers for the user. Several paths of one command share their `confirmations`. */
+export type Confirming = Command & Pick<SendOptions, 'confirm'>;
+
+interface DeliverChoices extends Confirming, Pick<SendOptions, 'keepOthers'>, HandOutChoices {
   /** `Deliveries.circle` at the time of the user's command. */
   readonly circle?: string;
   /** Further targets with modes of their own, as in `DeliveryRecord.earlier`. */
@@ -58,6 +64,8 @@ export class Deliveries {
   /** Emits when the table of machines, the `status` of a delivery or any followers have changed. */
   readonly changes = new Emitter();
   readonly handOuts: DeliveredHandOuts;
+  /** Only a peer that serves has any: those of the deliveries without `confirm`. */
+  readonly questions: OpenQuestions;
   readonly #wakeup: Wakeup;
   readonly #peer: Peer;
   readonly #scope: Scope;
@@ -80,6 +88,7 @@ export class Deliveries {
     this.#scope = peer.scope.child();
     this.#options = options;
     this.#key = options.key;
+    this.questions = new OpenQuestions(this.#scope.random);
     this.handOuts = new DeliveredHandOuts(peer, this.#loops, options.receivingFolder);
     peer.paths.twins.isDelivered = (sha1) => this.#loops.has(sha1) || !this.#commands.isIdle(sha1);
     this.#wakeup = new Wakeup(this.#scope, () => this.changes.emit());
@@ -109,6 +118,11 @@ export class Deliveries {
     const change = this.#scope.run(() => earlierCommands.then(() => this.#restartWith(key)));
     this.#keyChange = Promise.allSettled([change]);
     await change;
+  }
+
+  /** Call it before hashing for a private delivery. @throws {PeerError} NEEDS_KEY if nobody could confirm a code */
+  requireKeyOrUser({ confirm, confirmations }: Confirming): void {
+    if (this.#key === null && !confirm && !confirmations && !this.#jobs) throw needsKeyError();
   }
 
   /** Looks for machines while a content is still being hashed, so that its delivery can end sooner. */
@@ -158,7 +172,7 @@ export class Deliveries {
    * Delivers a content, in place of its earlier delivery: the machines check it again, and ask again. A sent content is
    * offered privately, and the machines of its earlier delivery get nothing more unless this one includes them.
    * With `keepOthers`, the earlier delivery continues for the machines that this one does not name.
-   * @throws {PeerError} as `requireDeliverable`; CLOSED; NOT_FOUND if it is removed meanwhile
+   * @throws {PeerError} as `requireDeliverable` and `requireKeyOrUser`; CLOSED; NOT_FOUND if it is removed meanwhile
    */
   async deliver(
     content: PeerContent,
@@ -172,7 +186,7 @@ export class Deliveries {
       series,
       answeredItem,
       lastTry,
-      ...command
+      ...confirming
     }: DeliverChoices = {},
     known = this.knownBefore(),
   ): Promise<void> {
@@ -181,6 +195,9 @@ export class Deliveries {
     const id = isFollowed ? this.#watchedAs(content.sha1) : content.sha1;
     if (id === undefined)
       throw new PeerError('BAD_REQUEST', 'machines can only be asked to follow what is watched here');
+    if (content.sent) this.requireKeyOrUser(confirming);
+    const { confirm = (question) => this.questions.ask(id, question) } = confirming;
+    const command = { confirmations: confirming.confirmations ?? new Confirmations(confirm) };
     const hasTerm = this.#jobs !== undefined && !isFollowed;
     const targets = [...to, ...others.flatMap((order) => order.to)];
     const entryId = isFollowed ? undefined : this.#peer.paths.entries.of(content)?.id;
@@ -192,7 +209,6 @@ export class Deliveries {
       mode,
       entryId,
       circle,
-      confirms: command.confirm !== undefined,
       until: hasTerm ? Math.round(this.#scope.clock.unixMs()) + LIFETIME_MS : null,
       machines: [],
       latecomers: hasTerm ? latecomersOf(targets, known, content.isPrivate) : undefined,
@@ -442,6 +458,7 @@ export class Deliveries {
       peer: this.#peer,
       key: this.#key,
       circle: this.circle,
+      keylessCircle: circleOf(this.#peer.discovery.network.settings.group, null),
       receivingFolder: this.#options.receivingFolder,
       jobs: this.#jobs,
       offers: () => this.#opened(),

@@ -11,7 +11,6 @@ import { shownMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
 import { Recipients } from '../../sending/recipients.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
-import { isAll } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import { CHANGES } from '../../store/storage.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
@@ -21,6 +20,7 @@ import { shownTargets, statusOfRow, tally, tallyOfLaterClass, withoutRun, withou
 import { type DeliveryStatus, DeliveryWait, hasAllBytes } from './delivery-wait.ts';
 import { latecomersAmong, NO_LATECOMERS, stillAwaited } from './latecomers.ts';
 import type { OpenDelivery } from './more-targets.ts';
+import { HOW_TO_MAKE_A_KEY } from './needs-key.ts';
 import { pinnedRecord } from './pinned-record.ts';
 
 /** The pause before it tries again to open the sockets. */
@@ -36,6 +36,8 @@ export interface LoopParts {
   readonly key: MemberKey | null;
   /** See `DeliveryRecord`. */
   readonly circle: string;
+  /** The `circle` of this group without a key. */
+  readonly keylessCircle: string;
   /** See `DeliveriesOptions`. */
   readonly receivingFolder: string | undefined;
   /** Undefined if deliveries end with the process. */
@@ -46,7 +48,7 @@ export interface LoopParts {
 }
 
 /** What only the process of the user's command has. */
-export type Command = Pick<RunOptions, 'confirm'>;
+export type Command = Pick<RunOptions, 'confirmations'>;
 
 /** A search that wakes the loop when a machine comes. */
 interface Watch {
@@ -173,7 +175,7 @@ export class DeliveryLoop {
     // Corrections and hand-ins concern the whole class, also after one more pupil was served.
     const keepsMachines = record.mode === 'keep-edits' && record.end !== 'withdrawn';
     if ((hasEnded && !keepsMachines) || this.#recipients.hasExpired) return undefined;
-    if (this.isOrphan || record.confirms || record.circle !== this.#parts.circle) return undefined;
+    if (this.isOrphan || record.circle !== this.#parts.circle) return undefined;
     const mistyped = this.#recipients.rows.filter(({ mistake }) => mistake === 'name').map(({ id }) => id);
     const to = record.to.filter((target) => !mistyped.includes(target));
     return { record, to, forStrangers: hasEnded ? [] : this.#forStrangers };
@@ -283,8 +285,8 @@ export class DeliveryLoop {
 
   /** A delivery rests while a latecomer may come within its term. */
   #stateAfter(end: DeliveryEnd): State {
-    const { until, confirms } = this.#wanted;
-    const isFinal = end === 'expired' || end === 'withdrawn' || (confirms && this.#hasRestarted);
+    const { until } = this.#wanted;
+    const isFinal = end === 'expired' || end === 'withdrawn' || this.#needsConfirmation;
     const mayRest = !isFinal && this.#scope.clock.unixMs() < (until ?? 0) && this.#awaited.length > 0;
     return { name: mayRest ? 'resting' : 'ended', end };
   }
@@ -320,21 +322,19 @@ export class DeliveryLoop {
     return this.#command === undefined;
   }
 
-  get #awaited(): readonly string[] {
-    const open = stillAwaited(this.#wanted.latecomers ?? NO_LATECOMERS, this.#recipients.owed);
-    return this.#meaningStrangers(open);
+  /** Such a delivery lasts only as long as a command would wait for it. Its record then only tells who has it. */
+  get #needsConfirmation(): boolean {
+    return this.#isPrivate && this.#wanted.circle === this.#parts.keylessCircle;
   }
 
-  /** This machine may have started in another network, where `all` without a key means the wrong people. */
-  #meaningStrangers(targets: readonly string[]): readonly string[] {
-    const isNarrowed = this.#hasRestarted && this.#parts.key === null && this.source?.isPrivate !== false;
-    return isNarrowed ? targets.filter((target) => !isAll(target)) : targets;
+  get #awaited(): readonly string[] {
+    return stillAwaited(this.#wanted.latecomers ?? NO_LATECOMERS, this.#recipients.owed);
   }
 
   /** The targets under which a machine gets the delivery although the sender did not know it. */
   get #forStrangers(): readonly string[] {
     const { to, hasRested, closed = [], latecomers = NO_LATECOMERS } = this.#wanted;
-    return this.#meaningStrangers(hasRested ? latecomers.open : to.filter((target) => !closed.includes(target)));
+    return hasRested ? latecomers.open : to.filter((target) => !closed.includes(target));
   }
 
   #dueEnd(): DeliveryEnd | undefined {
@@ -344,21 +344,22 @@ export class DeliveryLoop {
     if (until === null) return undefined;
     const machines = this.#machines();
     const isOver = state.name !== 'open' || state.wait.isOver(machines, clock.now(), this.#recipients.isSearchComplete);
-    return (isOver ? endOf(machines) : undefined) ?? (this.#recipients.hasExpired ? 'expired' : undefined);
+    const hasGivenUp = isOver && state.name === 'open' && this.#needsConfirmation;
+    return (
+      (isOver ? endOf(machines) : undefined) ?? (hasGivenUp || this.#recipients.hasExpired ? 'expired' : undefined)
+    );
   }
 
   async #open(): Promise<State> {
     const { peer, key, circle, receivingFolder } = this.#parts;
     const held = (problem: string): State => ({ name: 'held', problem });
+    if (this.#needsConfirmation && !this.#command?.confirmations) return held(NOBODY_CONFIRMS);
     if (circle !== this.#wanted.circle) return held(OTHER_CIRCLE);
-    if (this.#hasRestarted && this.#wanted.confirms) return held(NOBODY_CONFIRMS);
     const offers = await this.#parts.offers().catch((error: Error) => error);
     if (offers instanceof Error) return { name: 'held', problem: offers.message, retries: true };
     const content = this.source;
     if (!content?.download) return held(`the sender cannot supply it: ${content?.reason ?? 'its files are not open'}`);
     const record = this.#wanted;
-    const knowsAny = this.#recipients.owed.length > 0;
-    if (!knowsAny && this.#meaningStrangers(record.to).length === 0) return held(NOBODY_KNOWN);
     const isResumed = this.#hasRestarted || record.hasRested;
     startRun(offers, {
       ...this.#command,
@@ -409,7 +410,10 @@ export class DeliveryLoop {
   #machines(): MachineStatus[] {
     const state = this.#state;
     const machines = this.#recipients.rows.map(statusOfRow);
-    if ('end' in state) return withoutRun(machines, 'the delivery ended before it had everything');
+    if ('end' in state) {
+      const isUnreached = state.end === 'expired' && this.#needsConfirmation;
+      return withoutRun(machines, isUnreached ? NOT_REACHED : 'the delivery ended before it had everything');
+    }
     if (state.name === 'held') return this.#scope.isClosed ? machines : withoutRun(machines, state.problem);
     // A watched path recovers by itself, with its next version.
     const source = this.#wanted.mode === 'follow' ? undefined : this.source;
@@ -436,6 +440,7 @@ export class DeliveryLoop {
       mode: shownMode(mode, this.#isPrivate),
       state,
       until,
+      ...(this.#needsConfirmation && { needsConfirmation: true }),
       ...counted,
     };
     if (this.#state.name !== 'resting') return summary;
@@ -458,5 +463,5 @@ function hasChanged({ state, reasonCode = '' }: PeerContent): boolean {
 const ABOUT_TO_BEGIN: State = { name: 'held', problem: 'it is about to begin' };
 const SOURCE_CHANGED = 'its files have changed since; send it again';
 const OTHER_CIRCLE = 'your peer had another key or group when you sent this; change that back, or send again';
-const NOBODY_CONFIRMS = 'its code must be confirmed, and the sender has restarted; send again';
-const NOBODY_KNOWN = 'no machine answered before the sender restarted; send again';
+const NOBODY_CONFIRMS = `it was sent without a key, so you must confirm its code; send it again, with \`swarmkeeper send\` or on the pages. To send unattended, ${HOW_TO_MAKE_A_KEY}`;
+const NOT_REACHED = 'not reached, and without a key nothing waits for it; send it again when it is ready';

@@ -38,8 +38,6 @@ export interface DeliveryRecord {
   readonly answer?: Answer | undefined;
   /** Stands for the key for sending and the group. With others, the same targets would mean other machines. */
   readonly circle: string;
-  /** True if the sender's user confirms each code. */
-  readonly confirms: boolean;
   /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
   readonly until: number | null;
   readonly machines: readonly OwedMachine[];

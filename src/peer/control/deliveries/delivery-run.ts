@@ -22,7 +22,7 @@ import { offeredVersion, signerOf } from './delivered-version.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { OtherFolders } from './other-folders.ts';
 
-export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<PrivateSenderOptions, 'confirm'> {
+export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<PrivateSenderOptions, 'confirmations'> {
   readonly peer: SendingPeer;
   readonly key: MemberKey | null;
   /** See `DeliveriesOptions`. */
@@ -34,7 +34,7 @@ export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<Priv
 }
 
 export function startRun(offers: ContentOffers, options: RunOptions): void {
-  const { peer, key, record, content, confirm, recipients, isResumed } = options;
+  const { peer, key, record, content, confirmations, recipients, isResumed } = options;
   const orders = ordersOf(record);
   // Receivers compare the size with the torrent, so it includes pad files.
   const { size, isFolder, files } = content.download!.info;
@@ -63,7 +63,8 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     answer: (report, machine) => termsFor(report.calledAs, machine).answer(report),
     expect: (receivers) => content.download?.connections.expect(receivers),
   };
-  const carrier = content.sent && new PrivateSender({ peer, key, content, to: record.to, confirm, termsFor: termsAt });
+  const carrier =
+    content.sent && new PrivateSender({ peer, key, content, to: record.to, confirmations, termsFor: termsAt });
   offers.offer(offered, recipients, carrier);
 }
 

@@ -53,7 +53,7 @@ export function stateInWords(machine: MachineStatus): string {
       if (reason === null) return 'no answer; is `swarmkeeper peer` running there?';
       return isRemembered(machine) && !machine.mistake ? `no answer; ${reason}` : reason;
     case 'asked':
-      return `its user has not accepted yet${code === undefined ? '' : `; the code is ${code}`}`;
+      return `${reason ?? 'its user has not accepted yet'}${code === undefined ? '' : `; the code is ${code}`}`;
     case 'declined':
       return reason === null ? 'its user declined' : `declined: ${reason}`;
     case 'paused':

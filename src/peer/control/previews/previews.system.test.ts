@@ -149,7 +149,7 @@ describe('a preview', { concurrency: true }, () => {
     }
   });
 
-  test('refuses a correction under another key, or without confirming the codes', async (t) => {
+  test('refuses a correction under another key', async (t) => {
     const { teacher, restart, path } = await openRoom(t);
     const { id } = await teacher.control.send(path, ['pupil']);
     await restart(newKey());
@@ -158,8 +158,6 @@ describe('a preview', { concurrency: true }, () => {
       { name: 'pupil', state: 'other-key' },
       { name: 'typo', state: 'unknown' },
     ]);
-    await teacher.control.send(path, ['pupil'], { confirm: async () => true });
-    await assert.rejects(preview(teacher, { correct: id }), /confirmed each code/);
   });
 
   for (const [what, name, isEdited] of [

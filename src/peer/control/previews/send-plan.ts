@@ -70,7 +70,6 @@ export async function planToCorrect(
   const path = earlier?.sharedPath && entry.path;
   if (!earlier || !record || path === undefined) throw notCorrectable('you have not sent it from your own files');
   if (record.end === 'withdrawn') throw notCorrectable('its delivery was ended; send it anew');
-  if (record.confirms) throw notCorrectable('you confirmed each code, which the pages cannot do; repeat the command');
   if (record.circle !== deliveries.circle) {
     throw notCorrectable('your peer had another key or group when you sent it; set that again, or send it anew');
   }

@@ -91,7 +91,7 @@ describe('a preview with ticks', { concurrency: true }, () => {
 
   test('starts from the exclusions of any earlier share', async (t) => {
     const { room, teacher, restart, path } = await openRoom(t);
-    const command = await room.open('teacher', 'nothing');
+    const command = await room.open('teacher', 'nothing', { key: KEY });
     await command.send(path, ['pupil'], { exclude: ['private'] });
     await command.close();
     await symlink(path, room.path('latest'));
@@ -109,7 +109,7 @@ describe('a preview with ticks', { concurrency: true }, () => {
   test('keeps the exclusions of a delivery after another command has sent everything', async (t) => {
     const { room, teacher, path } = await openRoom(t);
     const { id } = await teacher.control.send(path, ['pupil'], { exclude: ['private'] });
-    const command = await room.open('teacher', 'nothing');
+    const command = await room.open('teacher', 'nothing', { key: KEY });
     await command.send(path, ['colleague']);
     await room.write('exam/marks', 'new');
     assert.deepEqual((await preview(teacher, { correct: id })).files.paths, ['log', 'marks', 'questions']);

@@ -4,8 +4,14 @@ import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { programVersion } from '../../../runtime/program-version.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
-import { ReceivedOffers, type ReceivedOffersOptions, type UndecidedOffer } from '../../sending/received-offers.ts';
+import {
+  type IncomingCode,
+  ReceivedOffers,
+  type ReceivedOffersOptions,
+  type UndecidedOffer,
+} from '../../sending/received-offers.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
+import type { OpenQuestion } from '../deliveries/open-questions.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError } from '../peer-error.ts';
 import type { Previews } from '../previews/previews.ts';
@@ -18,7 +24,7 @@ import { type Hash, Shares } from './shares.ts';
 import { TransferHistory } from './transfer-history.ts';
 import { UploadFolder } from './upload-folder.ts';
 
-export type { UndecidedOffer };
+export type { IncomingCode, UndecidedOffer };
 
 const LOOK_EVERY_MS = 5_000;
 
@@ -41,6 +47,8 @@ export interface ServiceOptions {
   readonly keyOverruledBy?: string | undefined;
   /** Called when an offer begins to wait for the user. */
   readonly onOffer?: ((offer: UndecidedOffer) => void) | undefined;
+  /** Called when the user of another machine is asked to confirm a code. */
+  readonly onCode?: ((incoming: IncomingCode) => void) | undefined;
 }
 
 /** What the service gets from its `LocalPeer`. */
@@ -76,6 +84,7 @@ export interface ServiceStatus {
   readonly browseFolder: string | null;
   readonly uploads: string;
   readonly rates: Rates;
+  readonly codes: { readonly toConfirm: OpenQuestion[]; readonly incoming: IncomingCode[] };
 }
 
 /**
@@ -172,6 +181,7 @@ export class PeerService {
       browseFolder: this.#browsed?.path ?? null,
       uploads: this.#uploads.path,
       rates: { upload: limit(rates.upload), download: limit(rates.download) },
+      codes: { toConfirm: this.#deliveries.questions.all, incoming: this.#received?.codes ?? [] },
     };
   }
 
@@ -260,13 +270,14 @@ export class PeerService {
     await Promise.all([this.#received?.close(), this.#scope.close()]);
   }
 
-  async #receive(parts: ServiceParts, { machine, onOffer }: ServiceOptions): Promise<void> {
+  async #receive(parts: ServiceParts, { machine, onOffer, onCode }: ServiceOptions): Promise<void> {
     if (machine === undefined) return;
     this.#received = await ReceivedOffers.open({
       ...parts,
       machine: { ...machine, folder: parts.dataFolder },
       named: () => this.settings.named,
       onOffer,
+      onCode,
     });
     if (this.#scope.isClosed) await this.#received.close();
   }

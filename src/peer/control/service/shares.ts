@@ -3,8 +3,8 @@ import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { SentAgain } from '../../content/signing/hand-outs.ts';
 import type { SharePathOptions } from '../../paths/share-path.ts';
-import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import { shownTarget } from '../../sending/targets.ts';
+import type { Confirming } from '../deliveries/deliveries.ts';
 import type { DeliveryOrder } from '../deliveries/delivery-record.ts';
 import type { TryOptions } from '../deliveries/delivery-tries.ts';
 import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
@@ -47,7 +47,7 @@ export interface TorrentChoices
       'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch' | 'willOffer' | 'leaveOutChanging'
     >,
     TryOptions,
-    Pick<PrivateSenderOptions, 'confirm'>,
+    Confirming,
     Pick<SendOptions, 'update' | 'keepEdits' | 'keepOthers'>,
     Pick<SharePathOptions, 'checkSource' | 'ticks'> {
   /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */

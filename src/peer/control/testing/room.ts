@@ -14,6 +14,7 @@ import { type OpenPeerOptions, openPeer } from '../open-peer.ts';
 import { Peer } from '../peer.ts';
 import type { ContentStatus, PeerControl } from '../peer-control.ts';
 import type { PeerService } from '../service/peer-service.ts';
+import { confirmEveryCode } from './confirm-codes.ts';
 
 export const HOST = '127.0.0.1';
 
@@ -55,6 +56,7 @@ export class Room {
     const environment = { machine: new InProcessMachine(), ...(clock && { clock }) };
     const peer = await openPeer({ ...folders, keeps, cluster: this.#cluster, host: HOST, environment, ...options });
     this.#peers.push(peer);
+    confirmEveryCode(peer);
     return peer;
   }
 
@@ -66,6 +68,7 @@ export class Room {
     const peer = await Peer.open({ scope, dataFolder, pathKeys, remembers: true, cluster: this.#cluster, host: HOST });
     const control = new LocalPeer(peer, { key, dataFolder, userFolder: dataFolder, downloads: this.path(name) });
     this.#peers.push(control);
+    confirmEveryCode(control);
     const service = await control.serve({ uploadFolder: join(dataFolder, 'up'), machine: { name, labels: [] } });
     return { peer, control, service };
   }

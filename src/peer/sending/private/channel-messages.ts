@@ -28,13 +28,20 @@ const MESSAGES = {
     /** The entry of the invitation's `to` that includes this machine. */
     calledAs: field.text(),
     port: field.integer('port', 1, 65_535),
+    /** Only without a key: the same in all channels of this peer's process, and its signature from `signChannel`. */
+    publicKey: field.optional(field.bytes()),
+    signature: field.optional(field.bytes()),
   },
+  /** Stands in for the offer until the sender's user has confirmed the code. */
+  unconfirmed: {
+    /** True while that user is asked about the code of this channel. */
+    isAsking: field.flag(),
+  },
+  confirmed: {},
   /** What a sender says about itself and its run, before the first offer. */
   terms: {
     /** That the sender has the run's pass. A recipient that has it too recognizes the run. */
     proof: NONCE,
-    /** True if the sender's user confirms each code. */
-    confirms: field.flag(),
     /** From `signChannel`; missing if the sender only passes the content on. */
     signature: field.optional(field.bytes()),
   },
@@ -46,10 +53,8 @@ const MESSAGES = {
   /** An `Offer` and a `Report` as in a datagram. */
   offer: { bytes: field.bytes() },
   report: { bytes: field.bytes() },
-  /** With a proof if the recipient has this run's pass from an earlier channel. */
-  accept: { proof: field.optional(NONCE) },
+  accept: {},
   joined: {},
-  refused: {},
   peers: {
     peers: field.list(ENDPOINT, (peers) => peers.slice(0, MAX_PEERS_TOLD)),
     /** True if these wait for the recipient to connect. */

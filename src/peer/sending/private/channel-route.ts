@@ -30,7 +30,7 @@ import type { SendingPeer } from '../sending-peer.ts';
 import { pinnedTarget } from '../targets.ts';
 import type { Channel } from './channel.ts';
 import { ChannelError } from './channel-messages.ts';
-import { keyOfPass, proofOfKey } from './proofs.ts';
+import { keyOfPass } from './proofs.ts';
 import { SenderTerms } from './sender-terms.ts';
 
 export interface ChannelRouteOptions {
@@ -59,13 +59,13 @@ export class ChannelRoute implements OfferRoute {
   /** Nobody can replay a TLS connection. */
   readonly isProven = true;
   readonly code: string | undefined;
-  /** True once the channel has ended, or the sender's user has refused the code. */
+  /** True once the channel has ended. */
   isOver = false;
   readonly #channel: Channel;
   readonly #sender: PeerEndpoint;
   readonly #options: ChannelRouteOptions;
-  /** Resolves without it if the sender has refused, or the channel has ended. */
-  readonly #secret = Promise.withResolvers<Uint8Array | 'refused' | 'ended'>();
+  /** Resolves without it if the channel has ended. */
+  readonly #secret = Promise.withResolvers<Uint8Array | 'ended'>();
   /** That the sender knows the secret of the content. */
   readonly #proof: Uint8Array;
   readonly #terms: SenderTerms;
@@ -102,11 +102,6 @@ export class ChannelRoute implements OfferRoute {
     return this.#channel.host;
   }
 
-  get awaitsConfirmation(): boolean {
-    const content = this.#content;
-    return this.#terms.confirms && !this.#pass && !(content && this.#sharedKey(content));
-  }
-
   /** @throws {ChannelError} when the channel ends */
   async listen(): Promise<never> {
     try {
@@ -115,11 +110,11 @@ export class ChannelRoute implements OfferRoute {
         if (message.kind === 'offer') this.#offered(decodeMessage(message.bytes));
         else if (message.kind === 'pass') this.#pass ??= message.bytes;
         else if (message.kind === 'secret') this.#secret.resolve(message.bytes);
-        else if (message.kind === 'refused') this.#end('refused');
         else if (message.kind === 'peers') this.#introduced(message.peers, message.isNewcomer === true);
       }
     } finally {
-      this.#end('ended');
+      this.isOver = true;
+      this.#secret.resolve('ended');
       this.#access?.opened.release();
     }
   }
@@ -165,7 +160,6 @@ export class ChannelRoute implements OfferRoute {
   async withAccess<Result>(arrival: Arrival, start: (arrival: Arrival) => Promise<Result>): Promise<Result> {
     this.#askForPass();
     const secret = await this.#secret.promise;
-    if (secret === 'refused') throw new OfferError('NOT_CONFIRMED', 'the sender says that it shows another code');
     if (secret === 'ended') throw new OfferError('SENDER_GONE', 'the sender is gone; it must send again');
     this.#requireProof();
     const sent = { from: arrival.from, secret };
@@ -208,11 +202,6 @@ export class ChannelRoute implements OfferRoute {
     throw new OfferError('NOT_AS_OFFERED', 'the sender has not proven that this is its content');
   }
 
-  #end(why: 'refused' | 'ended'): void {
-    this.isOver = true;
-    this.#secret.resolve(why);
-  }
-
   /** Returns the sender's key for the content, if it leads there already. */
   #sharedKey(content: PeerContent): TlsKey | undefined {
     return this.#options.peer.manager.sentKeys.keysOf(content).find((key) => this.#terms.isKeyOfRun(key));
@@ -226,7 +215,7 @@ export class ChannelRoute implements OfferRoute {
     if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
     this.#version ??= offer.version && parseVersion(offer.version);
     const content = this.#content;
-    // A new run shuts out the recipients of the last one, even before this machine is confirmed.
+    // A new run shuts out the recipients of the last one, even before this machine has its pass.
     if (isFirst && content && this.#terms.hasSigned(content) && !this.#sharedKey(content)) {
       this.#options.peer.manager.sentKeys.expire(content);
     }
@@ -236,8 +225,7 @@ export class ChannelRoute implements OfferRoute {
   #askForPass(): void {
     if (this.#hasAsked) return;
     this.#hasAsked = true;
-    const key = this.#content && this.#sharedKey(this.#content);
-    this.#channel.send({ kind: 'accept', ...(key && { proof: proofOfKey(this.#channel, 'recipient', key) }) });
+    this.#channel.send({ kind: 'accept' });
   }
 
   /** Lets this run's key lead to the content. @returns false as long as it does not */
@@ -248,9 +236,7 @@ export class ChannelRoute implements OfferRoute {
     // knows it too.
     const mayChoose = this.#terms.hasSigned(content) || (isSenderAccepted && !isComplete);
     const isShared = this.#sharedKey(content) !== undefined;
-    // The sender's user is not asked about a machine that needs nothing.
-    const needsPass = !(isComplete && this.awaitsConfirmation);
-    if (needsPass && (mayChoose || isShared)) this.#askForPass();
+    if (mayChoose || isShared) this.#askForPass();
     const key = this.#pass && keyOfPass(this.#pass, content.infoHash);
     if (!mayChoose || !key) return isShared;
     this.#access?.opened.release();

@@ -8,7 +8,6 @@ import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
 import type { SigningKey } from '../../../runtime/ed25519.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { untilAborted } from '../../../runtime/until-aborted.ts';
 import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import type { Access } from '../../base/encryption/sent-keys.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
@@ -18,9 +17,10 @@ import { decodeMessage, encodeMessage, type Offer, type Report } from '../offer-
 import type { SendingPeer } from '../sending-peer.ts';
 import { sentAs } from '../targets.ts';
 import { Channel, channelKey } from './channel.ts';
-import { NONCE_BYTES } from './channel-messages.ts';
+import { ChannelError, type ChannelMessage, NONCE_BYTES } from './channel-messages.ts';
+import type { Confirmations } from './confirmations.ts';
 import { Introductions, type Joined } from './introductions.ts';
-import { keyOfPass, proofOfKey, provesKey, signChannel } from './proofs.ts';
+import { hasSignedChannel, keyOfPass, proofOfKey, signChannel } from './proofs.ts';
 import { PAIRINGS, pairAsSender } from './short-code.ts';
 
 /** Channels for one content. One more closes the oldest of the address that has the most. */
@@ -29,14 +29,6 @@ const MAX_CHANNELS = boundByDescriptors(1_000, 1 / 4);
 const SILENCE_MS = 60_000;
 /** Recipients hear of each other this often, so that their firewalls stay open for each other. */
 const INTRODUCE_MS = 10_000;
-
-/** A machine whose code the sender's user compares. */
-export interface CodeQuestion {
-  /** As it claims. */
-  readonly name: string;
-  readonly host: string;
-  readonly code: string;
-}
 
 export interface PrivateSenderOptions {
   readonly peer: SendingPeer;
@@ -48,8 +40,8 @@ export interface PrivateSenderOptions {
   readonly to: readonly string[];
   /** The targets may come from several commands. */
   readonly termsFor: (calledAs: string, peer: PeerEndpoint) => Terms;
-  /** Without a key: a machine is admitted only if this resolves to true. By default it is admitted when it accepts. */
-  readonly confirm?: ((question: CodeQuestion) => Promise<boolean>) | undefined;
+  /** Needed without a key. A machine learns nothing about the content until the user has confirmed its code. */
+  readonly confirmations?: Confirmations | undefined;
 }
 
 interface Terms {
@@ -60,14 +52,21 @@ interface Terms {
   readonly signer: SigningKey | undefined;
 }
 
+interface Pairing {
+  readonly code: string;
+  /** It has signed the channel. */
+  readonly recipientKey: string;
+}
+
 interface Guest extends Joined, Terms {
   readonly channel: Channel;
   readonly calledAs: string;
-  readonly code: string | undefined;
+  /** Only without a key. */
+  readonly pairing: Pairing | undefined;
   /** Its latest one. */
   report: Report | undefined;
-  /** What the sender's user has said about its code. */
-  verdict: 'unasked' | 'asking' | 'yes' | 'no';
+  /** What the sender's user has said about it. `queued`: another channel of the machine may bring the answer. */
+  verdict: 'unasked' | 'queued' | 'asking' | 'yes' | 'no';
   hasAccepted: boolean;
   /** True once a report has shown that the delivery is for this machine, and not for an earlier one at its address. */
   isMeant: boolean;
@@ -145,27 +144,18 @@ export class PrivateSender {
   }
 
   async #greet(channel: Channel): Promise<void> {
-    const { key, to, content, confirm, termsFor } = this.#options;
-    const { calledAs, port } = await channel.expect('hello');
+    const { key, to, confirmations, termsFor } = this.#options;
+    const hello = await channel.expect('hello');
+    const { calledAs, port } = hello;
     if (!to.some((target) => sentAs(target) === calledAs)) return channel.close('the machine was not invited');
     if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
-    const code = key === null ? await pairAsSender(channel) : undefined;
-    const confirms = confirm !== undefined && code !== undefined;
-    const about = { channel, calledAs, code, endpoint: { host: channel.host, port } };
-    const { mode, version, signer } = termsFor(calledAs, about.endpoint);
-    const guest: Guest = {
-      ...about,
-      mode,
-      version,
-      signer,
-      ...NEWCOMER,
-      verdict: confirms ? 'unasked' : 'yes',
-    };
+    const pairing = key === null ? await pair(channel, hello) : undefined;
+    const endpoint = { host: channel.host, port };
+    const { mode, version, signer } = termsFor(calledAs, endpoint);
+    const guest: Guest = { channel, calledAs, pairing, endpoint, mode, version, signer, ...NEWCOMER };
     this.#guests.add(guest);
-    channel.send({ kind: 'proof', bytes: channel.proofOf(content.sent!.secret) });
-    const signed = signer && { signature: signChannel(channel, signer) };
-    channel.send({ kind: 'terms', proof: proofOfKey(channel, 'sender', this.#key), confirms, ...signed });
-    this.#offerTo(guest);
+    if (!pairing || confirmations!.answerFor(pairing.recipientKey)) this.#trust(guest);
+    else this.#offerTo(guest);
     await this.#serve(guest).finally(() => {
       this.#guests.delete(guest);
       this.#introductions.leave(guest);
@@ -180,11 +170,7 @@ export class PrivateSender {
         const report = decodeMessage(message.bytes);
         if (report?.kind === 'report') this.#reported(guest, report);
       } else if (message.kind === 'accept') {
-        // Its connection broke after it was confirmed.
-        const isBack = message.proof && provesKey(message.proof, channel, 'recipient', this.#key);
-        if (isBack && guest.verdict === 'unasked') guest.verdict = 'yes';
         guest.hasAccepted = true;
-        this.#confirm(guest);
         this.#admit(guest);
       } else if (message.kind === 'joined' && !guest.hasJoined) {
         guest.hasJoined = true;
@@ -195,28 +181,47 @@ export class PrivateSender {
 
   #reported(guest: Guest, report: Report): void {
     guest.report = report;
-    // Both users have the code on their screens now.
-    if (report.state === 'asked') this.#confirm(guest);
-    const shown = { ...report, ...remarkOn(guest, report) };
+    const { channel, pairing, verdict } = guest;
+    const shown = verdict === 'yes' ? report : unconfirmed(report, verdict === 'no');
+    const code = verdict === 'yes' || verdict === 'asking' ? pairing?.code : undefined;
     const reply = (offer: Offer) => this.#offerTo(guest, offer);
-    if (this.onReport?.(shown, guest.channel.host, guest.code, reply)) guest.isMeant = true;
-    if (guest.isMeant) this.#admit(guest);
-    else guest.channel.close('the delivery is not for this machine');
+    if (this.onReport?.(shown, channel.host, code, reply)) guest.isMeant = true;
+    if (!guest.isMeant) channel.close('the delivery is not for this machine');
+    else if (verdict === 'unasked') this.#askUser(guest, report.name);
+    else this.#admit(guest);
     this.#introductions.update();
   }
 
-  #confirm(guest: Guest): void {
-    if (guest.verdict !== 'unasked') return;
-    guest.verdict = 'asking';
-    const { channel, calledAs, code, report } = guest;
-    const question = { name: report?.name ?? calledAs, host: channel.host, code: code! };
+  #askUser(guest: Guest, name: string): void {
+    const { channel } = guest;
+    const { code, recipientKey } = guest.pairing!;
+    const tell = (verdict: Guest['verdict']) => {
+      guest.verdict = verdict;
+      this.#offerTo(guest);
+    };
+    guest.verdict = 'queued';
     channel.scope.spawn(async (signal) => {
-      const isSame = await untilAborted(this.#options.confirm!(question), signal);
-      guest.verdict = isSame ? 'yes' : 'no';
-      if (!isSame) channel.send({ kind: 'refused' });
-      this.#admit(guest);
-      if (guest.report) this.#reported(guest, guest.report);
+      const question = { name, host: channel.host, code, signal };
+      const asked = this.#options.confirmations!.ask(recipientKey, question, () => tell('asking'));
+      const isSame = await asked.catch((error) => {
+        signal.throwIfAborted();
+        this.#scope.logger.warn(`cannot confirm a code, so it is rejected: ${error}`);
+        return false;
+      });
+      if (isSame) this.#trust(guest);
+      else tell('no');
     });
+  }
+
+  /** From here on, the machine learns about the content. */
+  #trust(guest: Guest): void {
+    const { channel, pairing, signer } = guest;
+    guest.verdict = 'yes';
+    if (pairing) channel.send({ kind: 'confirmed' });
+    channel.send({ kind: 'proof', bytes: channel.proofOf(this.#options.content.sent!.secret) });
+    const signed = signer && { signature: signChannel(channel, signer) };
+    channel.send({ kind: 'terms', proof: proofOfKey(channel, this.#key), ...signed });
+    this.#offerTo(guest);
   }
 
   #admit(guest: Guest): void {
@@ -229,10 +234,10 @@ export class PrivateSender {
     this.#introduceNew(guest);
   }
 
-  #offerTo({ channel, calledAs, endpoint, mode, version }: Guest, offer = this.#offerFor?.(calledAs, endpoint)): void {
-    if (!offer) return;
-    const bytes = encodeMessage({ ...offer, mode, version });
-    channel.send({ kind: 'offer', bytes });
+  #offerTo(guest: Guest, offer = this.#offerFor?.(guest.calledAs, guest.endpoint)): void {
+    const { channel, verdict, mode, version } = guest;
+    if (verdict !== 'yes') channel.send({ kind: 'unconfirmed', isAsking: verdict === 'asking' });
+    else if (offer) channel.send({ kind: 'offer', bytes: encodeMessage({ ...offer, mode, version }) });
   }
 
   #introduceNew(guest: Guest): void {
@@ -240,22 +245,28 @@ export class PrivateSender {
   }
 }
 
-/** Returns what the sender knows better than the machine's report. */
-function remarkOn({ verdict }: Guest, { state }: Report): Partial<Report> {
-  if (verdict === 'no') return { state: 'declined', reason: REFUSED };
-  if (state === 'done' && verdict === 'asking') return { state: 'asked', reason: AWAITS_YOU };
-  if (state === 'done' && verdict === 'unasked') return { reason: UNCONFIRMED };
-  return state === 'downloading' && verdict === 'asking' ? { reason: AWAITS_YOU } : {};
+/** @throws {ChannelError} */
+async function pair(channel: Channel, { publicKey, signature }: ChannelMessage & { kind: 'hello' }): Promise<Pairing> {
+  const recipientKey = Buffer.from(publicKey ?? []).toString('hex');
+  const isSigned = signature !== undefined && hasSignedChannel(signature, channel, recipientKey);
+  if (!isSigned) throw new ChannelError('the machine has not signed the channel');
+  return { code: await pairAsSender(channel), recipientKey };
+}
+
+/** A machine that is not confirmed may be anybody, so its report only says who it claims to be. */
+function unconfirmed(report: Report, isRejected: boolean): Report {
+  const { kind, infoHash, run, challenge, machine, instance, name, port, calledAs, alsoCalled } = report;
+  const claim = { kind, infoHash, run, challenge, machine, instance, name, port, calledAs, alsoCalled };
+  const progress = { bytesDone: 0, bytesPerSecond: 0 };
+  if (isRejected) return { ...claim, ...progress, state: 'declined', reason: 'you said that it shows another code' };
+  return { ...claim, ...progress, state: 'asked', reason: 'you have not confirmed its code yet' };
 }
 
 const NEWCOMER = {
   report: undefined,
+  verdict: 'unasked',
   hasAccepted: false,
   isMeant: false,
   isAdmitted: false,
   hasJoined: false,
 } as const;
-
-const REFUSED = 'you said that it shows another code';
-const AWAITS_YOU = 'you have not confirmed its code yet';
-const UNCONFIRMED = 'it says that it had it before, so no code was confirmed';

@@ -5,15 +5,18 @@ import { randomBytes } from 'node:crypto';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, type TestContext, test } from 'node:test';
 import { generateMemberKey } from '../../../cluster/transport/member-key.ts';
+import { signingKey } from '../../../runtime/ed25519.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { TlsKey } from '../../base/encryption/psk-tls.ts';
+import type { CodeQuestion } from '../../control/peer-control.ts';
 import { HOST, Room, type RoomMachine } from '../../control/testing/room.ts';
 import { encodeMessage } from '../offer-messages.ts';
 import { acceptNext, rowOf } from '../testing/offer-steps.ts';
 import { Channel, channelKey } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';
-import type { CodeQuestion } from './private-sender.ts';
+import { Confirmations } from './confirmations.ts';
 import { PrivateSender } from './private-sender.ts';
+import { signChannel } from './proofs.ts';
 import { pairAsRecipient } from './short-code.ts';
 
 const SIZE = 3_000_000;
@@ -51,7 +54,7 @@ async function begunRun(t: TestContext) {
   return { room, pupil, teacher, stranger, path, sha1, bytesAt, assertOnlyTeacher };
 }
 
-/** A user of `send --confirm` whose answers the test gives. */
+/** A sender's user whose answers the test gives. */
 function confirmer() {
   const asked: (CodeQuestion & { answer: (isSame: boolean) => void })[] = [];
   return {
@@ -86,14 +89,11 @@ describe('A machine of an earlier run gets nothing more, and the others resume',
     const user = confirmer();
     const again = await pupil.control.send(path, ['teacher', 'stranger'], { confirm: user.confirm });
     const { code, answer } = await user.about('teacher');
-    await waitFor('the code at the teacher', () => teacher.service.offers[0]?.code === code);
+    await waitFor('the code at the teacher', () => teacher.service.status.codes.incoming[0]?.code === code);
     assert.equal(pupil.peer.manager.traffic.upMeter.total, 0);
     answer(true);
     await rowOf(again, 'teacher', 'done');
-    await waitFor('the code at the stranger', () => stranger.service.offers.length === 1);
-    const accepted = acceptNext(stranger);
     (await user.about('stranger')).answer(false);
-    await assert.rejects(accepted, { code: 'NOT_CONFIRMED' });
     assert.match(String((await rowOf(again, 'stranger', 'declined')).reason), /another code/);
     await assertOnlyTeacher(pupil, teacher);
   });
@@ -107,29 +107,31 @@ describe('A machine of an earlier run gets nothing more, and the others resume',
     await teacher.control.resume(sha1);
     const keys = () => teacher.peer.manager.sentKeys.keysOf(teacher.peer.contents.get(sha1)!);
     const before = keys();
-    await rowOf(await stranger.control.offer(sha1, ['teacher']), 'teacher', 'asked');
+    await stranger.control.offer(sha1, ['teacher']);
+    await waitFor('the question', () => teacher.service.offers.length > 0);
     assert.deepEqual(keys(), before);
   });
 });
 
-test('a machine that is not admitted learns no key and no other recipient', async (t) => {
+test('a machine learns nothing unless it is confirmed, and only its own confirmation counts', async (t) => {
   const room = new Room(t);
   const [pupil, guests] = await Promise.all(['pupil', 'guests'].map((each) => room.machine(each)));
   writeFileSync(room.path('answer.txt'), 'answer');
   const { content } = await pupil.peer.paths.share(room.path('answer.txt'), { sentBy: 'pupil' });
   t.mock.getter(content.download!.connections, 'needsSwarm', () => true);
   const verdicts: boolean[] = [];
-  const confirm = async () => verdicts.shift()!;
+  const confirmations = new Confirmations(() => verdicts.shift()!);
   const sender = new PrivateSender({
     peer: pupil.peer,
     key: null,
     content,
     to: ['all'],
-    confirm,
+    confirmations,
     termsFor: () => ({ mode: 'plain' }),
   });
   t.after(() => sender.close());
-  sender.onReport = ({ name }) => name === 'guest';
+  const states: string[] = [];
+  sender.onReport = ({ name, state }) => states.push(state) > 0 && name === 'guest';
   const token = new Uint8Array(8);
   const about = { infoHash: content.infoHash, run: token, machine: token, challenge: token, calledAs: 'all' };
   const report = {
@@ -141,14 +143,31 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
     bytesDone: 0,
     bytesPerSecond: 0,
   };
-  const visit = async (verdict?: boolean, name = 'guest', state = 'downloading') => {
+  sender.ask(() => ({
+    kind: 'offer',
+    ...about,
+    name: 'answer.txt',
+    size: 6,
+    mode: 'plain',
+    to: [],
+    port: 1,
+    from: '',
+  }));
+  const newSigner = () => signingKey(randomBytes(32));
+  const visit = async (verdict?: boolean, name = 'guest', state = 'downloading', signer = newSigner()) => {
     const link = await guests.peer.manager.pskTls.connect(
       { host: HOST, port: pupil.peer.port },
       channelKey(null, sender.id),
     );
     const channel = new Channel(link, 600_000, guests.peer.scope);
     t.after(() => channel.close());
-    channel.send({ kind: 'hello', calledAs: 'all', port: 1 });
+    channel.send({
+      kind: 'hello',
+      calledAs: 'all',
+      port: 1,
+      publicKey: signer.publicKey,
+      signature: signChannel(channel, signer),
+    });
     await pairAsRecipient(channel);
     const heard: ChannelMessage[] = [];
     void channel.talk(async () => {
@@ -157,20 +176,23 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
     const count = (kind: string) => heard.filter((each) => each.kind === kind).length;
     channel.send({ kind: 'joined' });
     if (verdict === undefined) return count;
-    verdicts.push(verdict);
-    // It returns the sender's own proof of the pass.
-    const { proof } = await waitFor('the terms', () => heard.find((each) => each.kind === 'terms'));
-    channel.send({ kind: 'accept', proof });
-    await waitFor('the question', () => verdicts.length === 0);
+    verdicts.splice(0, 1, verdict);
+    channel.send({ kind: 'accept' });
     channel.send({ kind: 'report', bytes: encodeMessage({ ...report, name, state }) });
     if (name !== 'guest') await waitFor('the end of the channel', () => channel.scope.isClosed);
-    else await waitFor('the verdict', () => count(verdict ? 'secret' : 'refused') > 0);
+    else await waitFor('the verdict', () => count('confirmed') > 0 || count('unconfirmed') > 2);
+    if (count('confirmed') > 0) channel.send({ kind: 'report', bytes: encodeMessage({ ...report, name, state }) });
     return count;
   };
-  const outsiders = [await visit(), await visit(false), await visit(true, 'heir of the address')];
-  const admitted = [await visit(true, 'guest', 'done'), await visit(true)];
+  const outsiders = [await visit(), await visit(false, 'guest', 'done'), await visit(true, 'heir of the address')];
+  assert.deepEqual(states, ['asked', 'asked']);
+  const known = newSigner();
+  const admitted = [await visit(true, 'guest', 'done', known), await visit(false, 'guest', 'downloading', known)];
   await waitFor('the admitted ones know each other', () => admitted.every((count) => count('peers') > 0));
-  for (const count of outsiders) assert.deepEqual(['secret', 'pass', 'peers'].map(count), [0, 0, 0]);
+  const forged = { ...newSigner(), publicKey: known.publicKey };
+  await assert.rejects(visit(true, 'guest', 'done', forged), { code: 'BAD_CHANNEL' });
+  const kinds = ['proof', 'terms', 'offer', 'secret', 'pass', 'peers'];
+  for (const count of outsiders) assert.deepEqual(kinds.filter(count), []);
 });
 
 test('each code of a content can be accepted or declined by itself, and ends with its run', async (t) => {

@@ -17,11 +17,6 @@ export class SenderTerms {
     this.#channel = channel;
   }
 
-  /** True if the sender's user confirms each code. */
-  get confirms(): boolean {
-    return this.#terms.confirms === true;
-  }
-
   /** Returns whether the sender has signed the channel with the key of a content's version, and so is its original sender. */
   hasSigned({ version }: Pick<PeerContent, 'version'>): boolean {
     const { signature } = this.#terms;
@@ -33,6 +28,6 @@ export class SenderTerms {
 
   /** Recognizes the key for the pieces in this run, without the pass. */
   isKeyOfRun(key: TlsKey): boolean {
-    return provesKey(this.#terms.proof, this.#channel, 'sender', key);
+    return provesKey(this.#terms.proof, this.#channel, key);
   }
 }

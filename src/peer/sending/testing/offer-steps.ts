@@ -2,11 +2,15 @@ import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { Delivery, MachineStatus } from '../../control/peer-control.ts';
 import type { RoomMachine } from '../../control/testing/room.ts';
 
-/** Waits until the sender's table shows a machine in this state. */
+/** Waits until the sender's table shows a machine in this state, and its code is confirmed. */
 export function rowOf(delivery: Delivery, name: string, state: MachineStatus['state']): Promise<MachineStatus> {
   return waitFor(`${name} is ${state}`, async () =>
-    (await delivery.machines()).find((each) => each.name === name && each.state === state),
+    (await delivery.machines()).find((each) => each.name === name && each.state === state && isOffered(each)),
   );
+}
+
+export function isOffered({ state, reason }: MachineStatus): boolean {
+  return state !== 'asked' || reason === null;
 }
 
 /** Accepts the first offer, once there is one. */

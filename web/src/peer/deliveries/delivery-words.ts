@@ -55,13 +55,15 @@ export function outlookText(delivery: DeliveryView): string {
   return copies + whoStillGetsIt(delivery);
 }
 
-function whoStillGetsIt({ state, until, awaited }: DeliveryView): string {
+function whoStillGetsIt({ state, until, awaited, needsConfirmation }: DeliveryView): string {
   if (awaited && until !== null) {
     const who = othersOf(awaited.labels).join(', ');
     return `Until ${formatMinute(until)}, it still goes to ${who}.`;
   }
   switch (state) {
     case 'open':
+      if (needsConfirmation)
+        return 'Without a key, it goes only to machines that are on, once you confirm their codes.';
       if (until === null) return 'The delivery lasts until you end it.';
       return `Machines that are off get it until ${formatMinute(until)}.`;
     case 'held':
@@ -69,7 +71,7 @@ function whoStillGetsIt({ state, until, awaited }: DeliveryView): string {
     case 'incomplete':
       return 'Some copies are incomplete. Click a machine to see what it lacks.';
     case 'expired':
-      return 'The delivery has expired.';
+      return needsConfirmation ? 'Without a key, it waits for no machine. Send it again.' : 'The delivery has expired.';
     case 'withdrawn':
       return 'The delivery has ended.';
     default:

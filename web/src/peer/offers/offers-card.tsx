@@ -1,7 +1,6 @@
 // The offers that wait for the user. Each says who sends what, then its code, and then what it would replace.
 
 import { computed, signal } from '@preact/signals';
-import { useEffect, useState } from 'preact/hooks';
 import type { OfferView } from '../../../../src/api/peer/peer-schemas.ts';
 import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { Button, IconButton } from '../../components/button.tsx';
@@ -13,15 +12,13 @@ import { peer } from '../live/peer-live.ts';
 import { ShortCode } from '../machines/short-code.tsx';
 import { acceptOffer, declineOffer } from '../peer-actions.ts';
 import { effectsOf, worksInBulk } from './offer-words.ts';
-
-/** An offer can be accepted once it has been on the page this long. An earlier click was meant for something else. */
-const NOTICE_MS = 1_000;
+import { useSeen } from './use-seen.ts';
 
 /** The ids of the offers whose acceptance is under way. */
 const accepting = signal<ReadonlySet<OfferView['id']>>(new Set());
 
 let listed: readonly OfferView[] = [];
-/** An accepted offer keeps its row until the peer has replied, because the sender's user may still need its code. */
+/** An accepted offer keeps its row until the peer has replied, so that the others do not move meanwhile. */
 const shown = computed(() => {
   const waiting = new Map(peer.offers.value.map((offer) => [offer.id, offer]));
   const kept = listed.filter(({ id }) => accepting.value.has(id) || waiting.has(id));
@@ -63,22 +60,6 @@ export function OffersCard() {
       </ul>
     </Card>
   );
-}
-
-/** Returns the offers that the user has had time to see. */
-function useSeen(offers: readonly OfferView[]): OfferView[] {
-  const [shownAtMs] = useState(() => new Map<OfferView['id'], number>());
-  const [nowMs, setNowMs] = useState(0);
-  useEffect(() => {
-    const ids = new Set(offers.map(({ id }) => id));
-    for (const id of shownAtMs.keys()) if (!ids.has(id)) shownAtMs.delete(id);
-    for (const id of ids) if (!shownAtMs.has(id)) shownAtMs.set(id, performance.now());
-    const dueMs = Math.min(...[...shownAtMs.values()].map((atMs) => atMs + NOTICE_MS).filter((atMs) => atMs > nowMs));
-    if (dueMs === Number.POSITIVE_INFINITY) return;
-    const timer = setTimeout(() => setNowMs(Math.max(dueMs, performance.now())), dueMs - performance.now());
-    return () => clearTimeout(timer);
-  }, [offers, nowMs, shownAtMs]);
-  return offers.filter(({ id }) => (shownAtMs.get(id) ?? nowMs) + NOTICE_MS <= nowMs);
 }
 
 /** One offer that fails does not hold up the others. */

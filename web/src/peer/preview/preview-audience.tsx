@@ -5,6 +5,7 @@ import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { Icon, type IconName } from '../../components/icon.tsx';
 import { Name } from '../../components/text.tsx';
 import { formatCount } from '../../formatting/numbers.ts';
+import { peer } from '../live/peer-live.ts';
 import { whoGets } from '../reach.tsx';
 
 const ADDRESS = /^[\d.]+$|:/;
@@ -26,6 +27,9 @@ const MACHINES: readonly { state: PreviewView['machines'][number]['state']; icon
   { state: 'absent', icon: 'clock', label: 'Off, will get it later' },
   { state: 'present', icon: 'system', label: 'On now' },
 ];
+
+/** Without a key, a private delivery waits for no machine. */
+const WITHOUT_KEY = { 'needs-upgrade': 'Needs an upgrade, will get nothing', absent: 'Off, will get nothing' } as const;
 
 export function whoCanGet(preview: PreviewView, isLink: boolean): string {
   if (isLink) return 'Anybody with the link can download this, without Swarmkeeper and without encryption.';
@@ -49,6 +53,8 @@ export function Machines({ preview }: { preview: PreviewView }) {
   const { machines, targets, changes } = preview;
   const byState = Map.groupBy(machines, ({ state }) => state);
   const byEffect = Map.groupBy(changes ? targets : [], ({ mode }) => EFFECTS[mode]);
+  const isKeyless = !preview.isPublic && !peer.status.value!.machine?.hasKey;
+  const labels: Partial<Record<string, string>> = isKeyless ? WITHOUT_KEY : {};
   return (
     <div>
       <h3>
@@ -60,7 +66,8 @@ export function Machines({ preview }: { preview: PreviewView }) {
           {effect}
         </p>
       ))}
-      {MACHINES.map(({ state, icon, label }) => {
+      {MACHINES.map(({ state, icon, label: usual }) => {
+        const label = labels[state] ?? usual;
         const names = byState.get(state)?.map(({ name }) => shownName(name));
         return (
           names && (

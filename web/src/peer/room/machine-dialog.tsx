@@ -14,6 +14,7 @@ import { formatRate } from '../../formatting/bytes.ts';
 import { formatMinute } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
 import { canAddMachine } from '../deliveries/delivery-words.ts';
+import { peer } from '../live/peer-live.ts';
 import { previewOffer } from '../machines/offer-preview.ts';
 import { type Destination, SendDialog } from '../machines/send-dialog.tsx';
 import { capitalized, handInWords, type TileLook } from './tile-words.ts';
@@ -86,7 +87,8 @@ export function MachineDialog(props: MachineProps & { content: PeerContentView |
 }
 
 function whoGetsIt({ presence }: RoomMachineView): string {
-  return `Private: only for this machine.${presence === 'absent' ? ' It gets the files when it starts.' : ''}`;
+  const later = peer.status.value!.machine?.hasKey ? 'It gets the files when it starts.' : 'Switch it on first.';
+  return `Private: only for this machine.${presence === 'absent' ? ` ${later}` : ''}`;
 }
 
 function Outcome({ machine: { recipient, follower }, look }: MachineProps) {

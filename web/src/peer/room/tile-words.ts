@@ -100,7 +100,7 @@ function recipientLook(
       return { label: 'No answer', icon: 'warning', tone: 'warning' };
     case 'asked':
       if (code === undefined) return { label: 'Not accepted yet', icon: 'clock', tone: 'info' };
-      return { label: 'Asked', icon: 'clock', tone: 'info', code };
+      return { label: reason === null ? 'Asked' : 'Confirm', icon: 'clock', tone: 'info', code };
     case 'incomplete':
       return { label: `Lacks ${recipient.lacks![0].what}s`, icon: 'warning', tone: 'warning' };
     case 'declined':

@@ -224,8 +224,6 @@ export class LocalPeer implements PeerControl {
       throw new PeerError('BAD_REQUEST', 'another path serves these files; share this one with `willOffer` first');
     }
     const mode = modeFrom(options);
-    const { entries } = this.#peer.paths;
-    if (!content.sent) await entries.audiences.allowHere(entries.of(content));
     const { keepOthers, lastTry, confirm } = options;
     await this.deliveries.deliver(content, to, mode, { keepOthers, lastTry, confirm });
     return this.#delivery(this.#sha1Of(sha1));
@@ -392,6 +390,7 @@ export class LocalPeer implements PeerControl {
     for (const sha1 of sha1s) {
       const entry = paths.entries.withSha1(sha1);
       if (entry?.saved?.networks && !contents.get(sha1)?.sent) await paths.entries.audiences.allowHere(entry);
+      await this.deliveries.allowHere(sha1);
     }
   }
 

@@ -35,7 +35,7 @@ export interface PeerControl extends AsyncDisposable {
   status(sha1: string): Promise<ContentStatus>;
   /** Stops downloading and sharing a content until `resume`. */
   pause(sha1: string): Promise<void>;
-  /** Continues a content that the user or a problem has paused. */
+  /** Continues a content that the user or a problem has paused. It is then offered in the present network too. */
   resume(sha1: string, options?: ResumeOptions): Promise<void>;
   /** Rejects with NOT_NOW while the state is `metadata`, as `choose` and `torrent` do. */
   files(sha1: string): Promise<FileStatus[]>;

@@ -40,6 +40,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const known = willOffer ? deliveries.knownBefore() : undefined;
   // The user may change the key while the files are hashed.
   const { circle } = deliveries;
+  const here = peer.discovery.networks.here();
   const { onFound, onProgress, checkSource, ticks } = options;
   const onSecrets = to ? undefined : options.onSecrets;
   const listeners = { onSecrets, onFound, ...(onProgress && { onProgress }) };
@@ -75,6 +76,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const { content, skipped, leftOut } = await (known ? deliveries.searchWhile(known, hash) : hash());
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
   steady?.noteOffered();
+  if (willOffer) deliveries.expect(content, here.ids);
   if (options.steady?.mayRetry) peer.manager.storage.giveUpEarly(sha1, () => deliveries.isStillNeeded(sha1));
   if (content.download?.info.isFolder !== false) {
     const { choiceNotesOf } = await import('./exclusions/choice-notes.ts');

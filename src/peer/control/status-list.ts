@@ -74,7 +74,9 @@ export class StatusList {
       following: paths.statusOf(sha1),
       delivery: this.#deliveries.summary(sha1),
     };
-    const status = contentStatus(content, ofEntry, entry?.saved?.receipts?.[sha1]);
+    const own = contentStatus(content, ofEntry, entry?.saved?.receipts?.[sha1]);
+    const stall = own.stall ?? (own.state === 'paused' ? undefined : this.#deliveries.stallOf(sha1));
+    const status = stall ? { ...own, stall } : own;
     return this.#web()?.describe(content, status) ?? status;
   };
 

@@ -5,7 +5,7 @@ import { findPeer, requirePeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
 import { endsTheWait, hasFailed, isGone, pathOf, wantsNothing } from '../../../peer/control/completion.ts';
 import { isIncomplete, lacksInWords } from '../../../peer/control/left-out.ts';
-import { listedEntries, presentVersions, withCopies } from '../../../peer/control/listed-entries.ts';
+import { isAway, listedEntries, presentVersions, withCopies } from '../../../peer/control/listed-entries.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { machineFolder } from '../../../peer/control/peer-folder.ts';
 import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
@@ -97,7 +97,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   const isStopped = (each: ContentStatus) => hasFailed(each) && (!each.following || endsTheWait(each.following));
   const problems = new Set([
     ...notes,
-    ...all.flatMap((content) => (content.stall ? stallLine(content, content.stall) : [])),
+    ...stallLines(all),
     ...all.flatMap(webLines),
     ...all.flatMap(lackLines),
     ...all.flatMap(changedCopyLines),
@@ -111,6 +111,20 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   ]);
   if (all.length > 0 && problems.size > 0) printLine();
   for (const problem of problems) printLine(problem);
+}
+
+/** A change of network may concern thousands of items. */
+function stallLines(all: readonly Listed[]): string[] {
+  const away = all.filter((content) => isAway(content) && !content.command);
+  const lineOf = (content: Listed) =>
+    content.stall ? stallLine(content, content.stall, Boolean(content.command)) : [];
+  if (away.length < 2) return all.flatMap(lineOf);
+  const remedy = 'To allow this network, run `swarmkeeper resume NAME`, or `swarmkeeper resume --all`';
+  const others = all.filter((content) => !isAway(content) || content.command);
+  return [
+    `${away.length} items are waiting: they were not added in this network, so they are not offered here. ${remedy}`,
+    ...others.flatMap(lineOf),
+  ];
 }
 
 function lackLines(content: ContentStatus): string[] {
@@ -139,6 +153,7 @@ function rowsOf(all: readonly Listed[]): Row[] {
 
 /** @param isPublic whether any process offers its path to everybody */
 function stateOf(content: ContentStatus, isPublic: boolean): string {
+  if (isAway(content)) return 'waiting';
   const word = stateWord({ state: content.state, isPrivate: content.isPrivate && !isPublic && !content.publicIn });
   const shortfall = content.state === 'seeding' && isIncomplete(content) ? 'incomplete' : undefined;
   return followingState(content) ?? deliveryState(content) ?? shortfall ?? (isGone(content) ? 'moved' : word);

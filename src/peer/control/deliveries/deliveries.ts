@@ -11,6 +11,7 @@ import { compareNames } from '../../../runtime/text/name-order.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { Wakeup } from '../../../runtime/wakeup.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
+import type { NetworkIds } from '../../discovery/network/audience.ts';
 import { deliveryJobs } from '../../paths/entry-jobs.ts';
 import type { ContentOffers, ContentOffersOptions } from '../../sending/content-offers.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
@@ -76,6 +77,8 @@ export class Deliveries {
   readonly #followed = new Set<string>();
   /** The commands for each id, in their order. */
   readonly #commands = new KeyedQueue<string>();
+  /** See `expect`. */
+  readonly #expected = new WeakMap<PeerContent, NetworkIds>();
   #key: MemberKey | null;
   /** Commands wait for it. It never rejects. */
   #keyChange: Promise<unknown> | undefined;
@@ -168,6 +171,11 @@ export class Deliveries {
     return this.#jobs ? this.remembered() : [];
   }
 
+  /** Notes the networks of a command that is about to deliver a content. The machine may have moved during the hashing. */
+  expect(content: PeerContent, networks: NetworkIds): void {
+    this.#expected.set(content, networks);
+  }
+
   /**
    * Delivers a content, in place of its earlier delivery: the machines check it again, and ask again. A sent content is
    * offered privately, and the machines of its earlier delivery get nothing more unless this one includes them.
@@ -201,6 +209,9 @@ export class Deliveries {
     const hasTerm = this.#jobs !== undefined && !isFollowed;
     const targets = [...to, ...others.flatMap((order) => order.to)];
     const entryId = isFollowed ? undefined : this.#peer.paths.entries.of(content)?.id;
+    const { discovery, paths } = this.#peer;
+    const networks = lastTry?.networks ?? this.#expected.get(content) ?? discovery.networks.here().ids;
+    this.#expected.delete(content);
     const record: DeliveryRecord = {
       format: RECORD_FORMAT,
       id,
@@ -208,6 +219,7 @@ export class Deliveries {
       to: targets,
       mode,
       entryId,
+      networks,
       circle,
       until: hasTerm ? Math.round(this.#scope.clock.unixMs()) + LIFETIME_MS : null,
       machines: [],
@@ -216,13 +228,16 @@ export class Deliveries {
     };
     await this.#enqueue(id, async () => {
       await this.#opened();
+      if (!content.sent)
+        await paths.entries.audiences.allow(paths.entries.of(content), discovery.networks.audience(networks));
       const { signDelivery } = await import('./delivered-version.ts');
       const { withEarlierTargets } = await import('./more-targets.ts');
       const ofHandOut = await this.handOuts.note(content, record, { again, series, answeredItem });
       const seen = this.remembered();
       const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order);
       const signedOthers: DeliveryOrder[] = [];
-      for (const order of others.toReversed()) signedOthers.unshift({ ...order, entryId, signed: await sign(order) });
+      for (const order of others.toReversed())
+        signedOthers.unshift({ ...order, entryId, networks, signed: await sign(order) });
       const signed = {
         ...record,
         ...ofHandOut,
@@ -242,6 +257,14 @@ export class Deliveries {
     // The user may switch this machine off as soon as the command has ended.
     if (this.#jobs) await this.#loops.get(id)?.pinned();
     this.#lastCommand = { known, atMs: this.#scope.clock.now() };
+  }
+
+  /** Offers the deliveries of a content in the present networks too. @throws {StoreError} */
+  async allowHere(sha1: string): Promise<void> {
+    const { ids } = this.#peer.discovery.networks.here();
+    for (const id of new Set([sha1, this.#watchedAs(sha1) ?? sha1])) {
+      if (this.#loops.has(id)) await this.#enqueue(id, async () => await this.#loops.get(id)?.allow(ids));
+    }
   }
 
   /** Ends a delivery and its hand-out. Machines that have begun to download continue. @throws {StoreError} */
@@ -303,6 +326,11 @@ export class Deliveries {
   /** Also for a delivery that has ended. */
   recordOf(sha1: string): DeliveryRecord | undefined {
     return this.#loops.get(sha1)?.record;
+  }
+
+  /** Defined while the delivery of a content waits for its network. */
+  stallOf(sha1: string): MachineStatus['stall'] {
+    return this.#loopOf(sha1)?.stall;
   }
 
   summary(sha1: string): DeliverySummary | undefined {
@@ -399,7 +427,8 @@ export class Deliveries {
 
   async #resume(stored: DeliveryRecord): Promise<void> {
     const { id } = stored;
-    const record = stored.format < RECORD_FORMAT ? await this.#migrate(stored) : stored;
+    const converted = stored.format < RECORD_FORMAT ? await this.#migrate(stored) : stored;
+    const record = converted.networks ? converted : await this.#giveFirstNetworks(converted);
     const held = withOrders(record, (order) => this.#isHeld(id, order));
     await (held ? this.#start(held) : this.#jobs!.save(id, undefined).catch(this.#warn));
   }
@@ -407,6 +436,13 @@ export class Deliveries {
   async #migrate(stored: DeliveryRecord): Promise<DeliveryRecord> {
     const { fromFormat1 } = await import('./migrations/format-1.ts');
     const record = await fromFormat1(stored, this.#peer);
+    await this.#jobs!.save(record.id, record).catch(this.#warn);
+    return record;
+  }
+
+  async #giveFirstNetworks(stored: DeliveryRecord): Promise<DeliveryRecord> {
+    const { withFirstNetworks } = await import('./migrations/first-networks.ts');
+    const record = withFirstNetworks(stored, this.#peer.discovery);
     await this.#jobs!.save(record.id, record).catch(this.#warn);
     return record;
   }

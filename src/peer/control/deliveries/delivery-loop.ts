@@ -6,6 +6,7 @@ import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { firstAfter, Wakeup } from '../../../runtime/wakeup.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
+import type { NetworkIds } from '../../discovery/network/audience.ts';
 import type { ContentOffers } from '../../sending/content-offers.ts';
 import { shownMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
@@ -14,6 +15,7 @@ import type { SendingPeer } from '../../sending/sending-peer.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import { CHANGES } from '../../store/storage.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
+import { DeliveryAudience, whileAway, withNetworks } from './delivery-audience.ts';
 import { type DeliveryEnd, type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
 import { shownTargets, statusOfRow, tally, tallyOfLaterClass, withoutRun, withoutSource } from './delivery-summary.ts';
@@ -57,7 +59,7 @@ interface Watch {
 }
 
 type State =
-  | { readonly name: 'held'; readonly problem: string; readonly retries?: boolean }
+  | { readonly name: 'held'; readonly problem: string; readonly retries?: boolean; readonly isAway?: boolean }
   | {
       readonly name: 'open';
       readonly offers: ContentOffers;
@@ -83,6 +85,7 @@ export class DeliveryLoop {
   readonly #recipients: Recipients;
   readonly #wakeup: Wakeup;
   #state: State;
+  #audience: DeliveryAudience;
   #summary: DeliverySummary | undefined;
   /** The record in `peer.db`, as JSON. */
   #saved: string;
@@ -91,6 +94,7 @@ export class DeliveryLoop {
   #isSuperseded = false;
   #isUrgent = false;
   #hasWarned = false;
+  #wasAway = false;
   /** The latecomers of the last run. One that reports from another address than it answers from still looks new. */
   #openedFor: ReadonlySet<string> = new Set();
   readonly #pinned = Promise.withResolvers<void>();
@@ -99,13 +103,16 @@ export class DeliveryLoop {
 
   /** @param record must be stored already @param command undefined after a restart */
   constructor(record: DeliveryRecord, parts: LoopParts, command?: Command) {
-    this.#wanted = record;
+    // The networks may have been recognized since the command began.
+    this.#wanted = withNetworks(record, parts.peer.discovery);
     this.#parts = parts;
     this.#command = command;
     this.#entryId = parts.peer.paths.entries.withSha1(record.id)?.id;
     this.#isPrivate = record.signed?.version.isPrivate ?? this.source?.isPrivate === true;
     this.#scope = parts.scope.child();
     this.#wakeup = new Wakeup(this.#scope, () => this.#due.resolve());
+    this.#audience = new DeliveryAudience(this.#wanted, parts.peer.discovery);
+    this.#scope.defer(parts.peer.discovery.networks.changes.on(() => this.#useNetworks()));
     this.#recipients = new Recipients(record.to, this.#scope, {
       machines: record.machines,
       pins: record.pins,
@@ -117,11 +124,12 @@ export class DeliveryLoop {
       isFollowed: record.mode === 'follow',
       isForOneClass: record.mode === 'keep-edits' && this.source?.isPrivate === true,
       until: record.until,
+      isInNetwork: (host, target) => this.#audience.includes(host, target),
       isWelcome: (targets) => targets.some((target) => this.#forStrangers.includes(target)),
     });
     this.#recipients.changes.on((isUrgent) => this.wake(isUrgent));
     this.#state = record.end ? this.#stateAfter(record.end) : ABOUT_TO_BEGIN;
-    this.#saved = JSON.stringify(this.record);
+    this.#saved = JSON.stringify({ ...this.record, networks: record.networks });
     this.#scope.signal.addEventListener('abort', () => this.#due.resolve());
   }
 
@@ -158,6 +166,11 @@ export class DeliveryLoop {
   /** As of the last step, or the last `status`. */
   get summary(): DeliverySummary {
     return this.#summary ?? this.#summarize(this.#machines());
+  }
+
+  /** Defined while it has work to do, and waits for its network. */
+  get stall(): MachineStatus['stall'] {
+    return this.#state.name === 'held' && this.#state.isAway ? this.#audience.stall : undefined;
   }
 
   get lines(): Recipients['lines'] {
@@ -209,6 +222,13 @@ export class DeliveryLoop {
     this.#wakeup.news(isUrgent);
   }
 
+  /** Offers it in further networks. @throws {StoreError} */
+  async allow(networks: NetworkIds): Promise<void> {
+    if (this.#state.name === 'ended') return;
+    this.#useNetworks(networks);
+    await this.#parts.jobs?.save(this.#wanted.id, this.record);
+  }
+
   /** Saves the record of a later command, and closes. @throws {StoreError}; the delivery then continues as it was */
   async supersede(record: DeliveryRecord): Promise<void> {
     this.#isSuperseded = true;
@@ -225,6 +245,15 @@ export class DeliveryLoop {
   /** Ends its offers, and saves what the machines have reported. */
   close(): Promise<void> {
     return this.#scope.close();
+  }
+
+  #useNetworks(added?: NetworkIds): void {
+    if (this.#state.name === 'ended') return;
+    const { discovery } = this.#parts.peer;
+    this.#wanted = withNetworks(this.#wanted, discovery, added);
+    this.#audience = new DeliveryAudience(this.#wanted, discovery);
+    this.#recipients.meetAgain();
+    this.wake(true);
   }
 
   async #run(onStep: () => void): Promise<void> {
@@ -257,6 +286,10 @@ export class DeliveryLoop {
     this.status();
     this.#parts.onChange(this.#isUrgent);
     this.#isUrgent = false;
+    // The status of its content shows this stall too.
+    const isAway = this.stall !== undefined;
+    if (isAway !== this.#wasAway && this.source) this.#parts.peer.contents.tell(this.source.sha1);
+    this.#wasAway = isAway;
   }
 
   #nextDeadlineMs(steppedAtMs: number, isSaved: boolean): number {
@@ -274,7 +307,8 @@ export class DeliveryLoop {
   }
 
   async #step(): Promise<void> {
-    if (this.#recipients.needsNewRun) this.#enter(ABOUT_TO_BEGIN);
+    const isAway = this.#state.name === 'open' && this.#audience.stall !== undefined;
+    if (isAway || this.#recipients.needsNewRun) this.#enter(ABOUT_TO_BEGIN);
     const state = this.#state;
     if (state.name === 'ended') return;
     if (state.name === 'resting') return this.#enter(await this.#rest(state));
@@ -296,7 +330,10 @@ export class DeliveryLoop {
     const { end, watch } = state;
     if (this.#stateAfter(end).name === 'ended' || circle !== this.#parts.circle) return { name: 'ended', end };
     if (!watch) return { ...state, watch: await this.#watch() };
-    const late = latecomersAmong(watch.offers.table.present, this.#awaited, this.#recipients.owed);
+    const present = watch.offers.table.present.filter(({ host }) =>
+      this.#wanted.to.some((target) => this.#audience.includes(host, target)),
+    );
+    const late = latecomersAmong(present, this.#awaited, this.#recipients.owed);
     const places = late.map(({ machine, host }) => `${machine}@${host}`);
     if (places.every((place) => this.#openedFor.has(place))) return state;
     const opened = await this.#open();
@@ -355,6 +392,8 @@ export class DeliveryLoop {
     const held = (problem: string): State => ({ name: 'held', problem });
     if (this.#needsConfirmation && !this.#command?.confirmations) return held(NOBODY_CONFIRMS);
     if (circle !== this.#wanted.circle) return held(OTHER_CIRCLE);
+    const { stall } = this.#audience;
+    if (stall) return { name: 'held', problem: stall.message, isAway: true };
     const offers = await this.#parts.offers().catch((error: Error) => error);
     if (offers instanceof Error) return { name: 'held', problem: offers.message, retries: true };
     const content = this.source;
@@ -414,6 +453,8 @@ export class DeliveryLoop {
       const isUnreached = state.end === 'expired' && this.#needsConfirmation;
       return withoutRun(machines, isUnreached ? NOT_REACHED : 'the delivery ended before it had everything');
     }
+    // Back in its network, the next step opens it.
+    if (state.name === 'held' && state.isAway) return this.stall ? whileAway(machines, this.stall) : machines;
     if (state.name === 'held') return this.#scope.isClosed ? machines : withoutRun(machines, state.problem);
     // A watched path recovers by itself, with its next version.
     const source = this.#wanted.mode === 'follow' ? undefined : this.source;

@@ -1,5 +1,6 @@
 // What `peer.db` keeps of a delivery, in the row of its entry.
 
+import type { NetworkIds } from '../../discovery/network/audience.ts';
 import type { Answer } from '../../paths/entry-record.ts';
 import type { StoredPins } from '../../sending/address-pins.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
@@ -36,6 +37,8 @@ export interface DeliveryRecord {
   readonly isLaterClass?: boolean | undefined;
   /** Only for a private path inside a received item. */
   readonly answer?: Answer | undefined;
+  /** Where it is offered. Missing in the record of an earlier release, until that is restored. */
+  readonly networks?: NetworkIds | undefined;
   /** Stands for the key for sending and the group. With others, the same targets would mean other machines. */
   readonly circle: string;
   /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
@@ -56,10 +59,10 @@ export interface DeliveryRecord {
 }
 
 /** What one command has asked for. */
-export type DeliveryOrder = Pick<DeliveryRecord, 'to' | 'mode' | 'signed' | 'entryId'>;
+export type DeliveryOrder = Pick<DeliveryRecord, 'to' | 'mode' | 'signed' | 'entryId' | 'networks'>;
 
 /** Returns the commands of a delivery, the latest first. Each target belongs to one of them. */
-export function ordersOf({ to, mode, signed, entryId, earlier = [] }: DeliveryRecord): DeliveryOrder[] {
+export function ordersOf({ to, mode, signed, entryId, networks, earlier = [] }: DeliveryRecord): DeliveryOrder[] {
   const inherited = new Set(earlier.flatMap((order) => order.to));
-  return [{ to: to.filter((target) => !inherited.has(target)), mode, signed, entryId }, ...earlier];
+  return [{ to: to.filter((target) => !inherited.has(target)), mode, signed, entryId, networks }, ...earlier];
 }

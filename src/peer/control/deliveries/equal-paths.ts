@@ -11,14 +11,14 @@ export function withOrders(
 ): DeliveryRecord | undefined {
   const orders = ordersOf(record).filter(isKept);
   if (orders.length === 0) return undefined;
-  const [{ mode, signed, entryId }, ...earlier] = orders;
+  const [{ mode, signed, entryId, networks }, ...earlier] = orders;
   const to = orders.flatMap((order) => order.to);
   const isNamed = (target: string) => to.includes(target);
   const machines = record.machines
     .map((machine) => ({ ...machine, targets: machine.targets.filter(isNamed) }))
     .filter(({ targets }) => targets.length > 0);
   const latecomers = record.latecomers && { open: record.latecomers.open.filter(isNamed) };
-  return { ...record, to, mode, signed, entryId, earlier, machines, latecomers };
+  return { ...record, to, mode, signed, entryId, networks, earlier, machines, latecomers };
 }
 
 /** Returns the part of a delivery that a command for one entry never replaces. */

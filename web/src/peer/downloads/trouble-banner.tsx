@@ -24,6 +24,18 @@ export function TroubleBanner({ content }: { content: ReadonlySignal<PeerContent
       </Banner>
     );
   }
+  if (stall?.code === 'OTHER_NETWORK') {
+    const allow = (
+      <Button size="small" onClick={() => resume(content.value.id)}>
+        Resume
+      </Button>
+    );
+    return (
+      <Banner tone="warning" title="Not offered in this network" actions={allow}>
+        You added it in another network, and it continues when you are back there. Press Resume to offer it here too.
+      </Banner>
+    );
+  }
   if (stall) {
     return (
       <Banner tone="warning" title="The download is waiting">

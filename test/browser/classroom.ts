@@ -44,7 +44,7 @@ export interface Machine {
   readonly home: string;
   readonly peer: LocalPeer;
   readonly service: PeerService;
-  /** Until this is called, its user confirms every code at once. */
+  /** Until this is called, its user confirms every code immediately. */
   readonly stopConfirming: () => void;
 }
 

@@ -25,8 +25,9 @@ test('collects all pages for a name, and refuses pages that never end', async ()
     locate: async () => instance,
     forget() {},
   };
-  const found = (await listNamed(finder, 'fi')).map(({ sha1, name }) => `${sha1} ${name}`);
+  const found = (await listNamed(finder, 'film')).map(({ sha1, name }) => `${sha1} ${name}`);
   assert.deepEqual(found, [`${first} film`, `${second} film`]);
+  assert.deepEqual(await listNamed(finder, 'fi'), []);
   last = first;
-  await assert.rejects(listNamed(finder, 'fi'), { code: 'MALFORMED_REPLY' });
+  await assert.rejects(listNamed(finder, 'film'), { code: 'MALFORMED_REPLY' });
 });

@@ -16,7 +16,8 @@ export function networkFrom(sources: readonly string[], scope: Scope): MachineNe
     async openRequestSocket(options) {
       const { host, group } = options;
       if (group !== undefined) requireIpv4(host, group);
-      return await (isWildcard(host) ? openOnSources(options, sources, scope) : openRequestSocket(options));
+      const isOnAll = isWildcard(host) && group === undefined;
+      return await (isOnAll ? openOnSources(options, sources, scope) : openRequestSocket(options));
     },
     async openMulticastSocket(options) {
       const { group } = options;

@@ -5,7 +5,7 @@ import { formatCount } from '../../formatting/numbers.ts';
 /** Paths that are shown at first, and that each press of the button adds. */
 const STEP = 200;
 
-/** A list of files that may be too long to draw at once. */
+/** A list of files that may be too long to draw immediately. */
 export function PathList({ paths }: { readonly paths: readonly string[] }) {
   const [shown, setShown] = useState(STEP);
   return (

@@ -5,6 +5,7 @@ import os from 'node:os';
 import { dirname, join } from 'node:path';
 import { type PeerApi, startPeerApi } from '../../src/api/peer/peer-server.ts';
 import type { MemberKey } from '../../src/cluster/transport/member-key.ts';
+import { pathOf } from '../../src/peer/control/completion.ts';
 import type { LocalPeer } from '../../src/peer/control/local-peer.ts';
 import { openPeer } from '../../src/peer/control/open-peer.ts';
 import type { PeerService } from '../../src/peer/control/service/peer-service.ts';
@@ -118,11 +119,13 @@ export class Classroom implements AsyncDisposable {
     return await actAs(name, () => this.#start(name, labels, home));
   }
 
-  /** Lets a pupil send new files, and waits until the teacher has their offers. */
+  /** Lets a pupil answer her latest received item with new files, and waits until the teacher has their offers. */
   async handIn({ name, peer }: Machine, files: readonly string[], bytes: number): Promise<void> {
     const paths = await Promise.all(files.map((file) => this.write(join(name, file), bytes)));
     await actAs(name, async () => {
-      const sent = await Promise.all(paths.map((path) => peer.send(path, ['teacher'], { keepEdits: true })));
+      const received = peer.contents.findLast(({ handOut }) => handOut !== undefined);
+      const choices = { keepEdits: true, answeredItem: received && pathOf(received) };
+      const sent = await Promise.all(paths.map((path) => peer.send(path, ['teacher'], choices)));
       const isOffered = (sha1: string) => this.teacher.service.offers.some((offer) => offer.sha1 === sha1);
       await waitFor(`the offers of ${name}`, () => sent.every(({ sha1 }) => isOffered(sha1)));
     });

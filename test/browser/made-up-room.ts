@@ -6,6 +6,7 @@ import { collectionsOf } from '../../src/peer/control/deliveries/hand-ins.ts';
 import { roomOf } from '../../src/peer/control/deliveries/room.ts';
 import type { Page } from './browser.ts';
 
+const EXAM_ID = 'e'.repeat(32);
 export const EXAM_BYTES = 100_000;
 const LAB_SIZE = 40;
 const SEATS = 30;
@@ -35,19 +36,20 @@ export async function showMadeUpRoom(page: Page, count: number, sender?, prefix 
   const lines = new Map(included.map((each) => [each.id, { ...each, targets: each.labels }]));
   const now = Date.now();
   const finished = sender ? included.filter(({ seat }) => !RECIPIENTS[seat] && seat % 5 < 2) : [];
-  const contents = finished.map(({ id, name }) => ({
+  const contents = finished.map(({ id, name, machine }) => ({
     id,
     sha1: id,
     name: 'answers.odt',
     sentBy: name,
     state: 'seeding',
     added: now,
+    answerTo: [{ handOut: EXAM_ID, machine, isUnchanged: false }],
   }));
-  const offers = sender ? [{ from: `${prefix}8`, isPrivate: true }] : [];
+  const offers = sender ? [{ from: `${prefix}8`, isPrivate: true, answerTo: EXAM_ID }] : [];
   const delivery = sender && { recipients, lines };
-  const exam = { id: 'e'.repeat(32), path: '/exam', to: ['lab'], since: now, series: '', owed: [...lines.values()] };
+  const exam = { id: EXAM_ID, path: '/exam', to: ['lab'], since: now, series: '', owed: [...lines.values()] };
   const handOuts = sender ? [exam] : [];
-  const collections = collectionsOf({ machines, contents, offers, handOuts, ownLabels: [] }).ofHandOuts;
+  const collections = collectionsOf({ machines, contents, offers, handOuts }).ofHandOuts;
   const room = {
     machines: roomOf({ machines, delivery, contents, collections, followers: [] }),
     handIns: collections.map(countOf),

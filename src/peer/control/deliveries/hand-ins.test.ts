@@ -13,7 +13,7 @@ const file = (n, added, other = {}) => {
 };
 const answer = (n, to, added, other = {}) =>
   file(n, added, { answerTo: [{ handOut: to, machine: `m${n}`, isUnchanged: false, ...other }] });
-const collect = (facts) => collectionsOf({ machines, ownLabels: [], offers: [], contents: [], handOuts: [], ...facts });
+const collect = (facts) => collectionsOf({ machines, offers: [], contents: [], handOuts: [], ...facts });
 const labels = (facts) => collect(facts).ofLabels.map(countOf);
 const counts = (facts) =>
   collect(facts)
@@ -21,14 +21,15 @@ const counts = (facts) =>
     .map(({ handOut, done, total }) => `${handOut.id} ${done}/${total}`);
 
 test('only a whole file counts as handed in', () => {
-  const contents = [file(1, 5), file(1, 6), file(2, 7, { state: 'downloading' }), file(9, 1)];
+  const contents = [answer(1, 'exam', 5), answer(1, 'exam', 6), { ...answer(2, 'exam', 7), state: 'downloading' }];
   const missing = [
     { name: 'pc-2', reason: 'its file has not arrived whole' },
     { name: 'pc-3', reason: 'its offer waits for you to accept it' },
     { name: 'pc-4', reason: 'nothing has arrived' },
   ];
-  const offers = [{ from: 'pc-3', isPrivate: true }];
-  assert.deepEqual(labels({ contents, offers }), [{ label: 'room', since: 5, done: 1, total: 4, missing }]);
+  const offers = [{ from: 'pc-3', isPrivate: true, answerTo: 'exam' }];
+  const counted = labels({ handOuts: [handOut('exam', 1)], contents, offers });
+  assert.partialDeepStrictEqual(counted, [{ label: 'room', since: 1, done: 1, total: 4, missing }]);
 });
 
 test('a file that has arrived does not hide one that is still missing', () => {
@@ -43,15 +44,11 @@ test('an answer counts for the hand-out that it names, whenever it comes', () =>
   assert.deepEqual(counts({ handOuts, contents }), ['quiz 1/4', 'exam 2/4']);
 });
 
-test('any other file counts for the last hand-out to a group with its machine, or else for its label', () => {
-  const handOuts = [
-    handOut('exam', 10),
-    handOut('resit', 20, { to: ['pc-1'] }),
-    handOut('pair', 20, { to: ['pc-2', 'pc-3'] }),
-  ];
-  assert.deepEqual(counts({ handOuts, contents: [file(1, 30), file(2, 30), file(4, 5)] }), ['pair 1/2', 'exam 1/4']);
-  const [early] = labels({ handOuts, contents: [file(4, 5)] });
-  assert.deepEqual([early.handOut, early.done], [undefined, 1]);
+test('a file or offer that names no hand-out of this user neither counts, nor changes an answer', () => {
+  const others = [file(1, 30), file(2, 30, { state: 'downloading' }), answer(3, 'unknown', 30)];
+  const facts = { handOuts: [handOut('exam', 10)], offers: [{ from: 'pc-2', isPrivate: true }] };
+  assert.deepEqual(counts({ ...facts, contents: [...others, answer(2, 'exam', 20)] }), ['exam 1/4']);
+  assert.deepEqual([labels({ ...facts, contents: others }), labels({ contents: others })], [[], []]);
 });
 
 test('a label has the count of the hand-out that its latest file answers', () => {
@@ -63,7 +60,7 @@ test('a label has the count of the hand-out that its latest file answers', () =>
 
 test('a machine is unchanged only if all its answers are', () => {
   const blank = (n) => answer(n, 'exam', 2, { isUnchanged: true });
-  const contents = [blank(1), blank(2), file(2, 3)];
+  const contents = [blank(1), blank(2), answer(2, 'exam', 3)];
   const [{ done, unchanged }] = collect({ handOuts: [handOut('exam', 1)], contents }).ofHandOuts.map(countOf);
   assert.deepEqual([done, unchanged], [2, ['pc-1']]);
 });
@@ -101,6 +98,6 @@ test('a pupil collects nothing from the teacher or a neighbour', () => {
   const handOuts = [handOut('essay', 1, { to: ['teacher'] }), handOut('exam', 1, { to: ['teacher'], isAnswer: true })];
   const marked = { ...answer(0, 'exam', 2), sentBy: 'teacher' };
   const contents = [file(0, 2, { sentBy: 'teacher' }), file(1, 2), marked];
-  const facts = { machines: [teacher, ...machines], ownLabels: ['Room'], handOuts, contents };
+  const facts = { machines: [teacher, ...machines], handOuts, contents };
   assert.deepEqual(collect(facts), { ofHandOuts: [], ofLabels: [] });
 });

@@ -16,7 +16,7 @@ const answer = (n, machine = `m${n}`) => {
 function room({ machines, delivery, contents = [] }) {
   const owed = [...(delivery?.lines.values() ?? [])];
   const handOuts = [{ id: 'exam', path: '/exam', to: ['lab'], listedTo: ['lab'], since: 1, owed }];
-  const { ofHandOuts: collections } = collectionsOf({ machines, contents, handOuts, offers: [], ownLabels: [] });
+  const { ofHandOuts: collections } = collectionsOf({ machines, contents, handOuts, offers: [] });
   return roomOf({ machines, delivery, contents, collections, followers: [] });
 }
 

@@ -13,7 +13,7 @@ type Offering = Pick<EntryRecord, 'networks' | 'isUnlisted'>;
 export class EntryAudiences {
   /** Emits after the networks of the machine or of an entry have changed. */
   readonly changes = new Emitter();
-  /** While it is true, an entry without networks is one of an earlier release, and gets them from its migration. */
+  /** While it is true, an entry without networks gets them from `migrations/`, not from its first content. */
   isRestoring = false;
   readonly #parts: EntryParts;
 

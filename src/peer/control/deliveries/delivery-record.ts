@@ -37,7 +37,7 @@ export interface DeliveryRecord {
   readonly isLaterClass?: boolean | undefined;
   /** Only for a private path inside a received item. */
   readonly answer?: Answer | undefined;
-  /** Where it is offered. Missing in the record of an earlier release, until that is restored. */
+  /** Where it is offered. A stored record that lacks this gets it from `migrations/`. */
   readonly networks?: NetworkIds | undefined;
   /** Stands for the key for sending and the group. With others, the same targets would mean other machines. */
   readonly circle: string;

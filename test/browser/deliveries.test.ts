@@ -73,11 +73,7 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
     });
 
     await t.test('an answer that nobody has accepted is missing on both sides', async () => {
-      await browser.visit(await room.pagesOf(punctual), {}, async (pupil) => {
-        await click(pupil, 'Hand in other files');
-        await uploadFile(pupil, 'first.txt', '42');
-        await waitFor('the offer', () => teacher.service.offers[0]?.answerTo);
-      });
+      await room.handIn(punctual, ['first.txt'], 100);
       await room.accept([teacher]);
       await see(page, 'Room', /1 of 2 has handed in since \d/);
       await tile(page, 'pc-01', 'Handed in').waitFor();

@@ -70,16 +70,16 @@ async function lesson(t) {
   };
 }
 
-test('a hand-out of 0.6.0 keeps its count, and a new class gets a clean copy after the upgrade', async (t) => {
+test('an answer of 0.6.0 stays although it names no hand-out, and a new class gets a clean copy after the upgrade', async (t) => {
   const { handOut, handIn, upgrade, counts, newClass, copy, answers } = await lesson(t);
   await handOut('--background');
   await handIn('exam', 'first');
   await Promise.all(['teacher', 'pupil'].map(upgrade));
-  assert.deepEqual(await counts(), ['1 of 1']);
+  assert.deepEqual(await counts(), []);
   await newClass();
   assert.equal(readFileSync(await copy('exam (2)'), 'utf8'), 'Answer:');
   await handIn('exam (2)', 'second');
-  assert.deepEqual(await counts(), ['1 of 1', '1 of 1']);
+  assert.deepEqual(await counts(), ['1 of 1']);
   assert.deepEqual(answers(), ['first', 'second']);
 });
 

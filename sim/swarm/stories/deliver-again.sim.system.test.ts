@@ -84,6 +84,8 @@ for (const verb of ['send', 'share']) {
       });
     }
 
+    // Without a key, `send` waits for no latecomer.
+    if (verb === 'send' && settings.key === null) continue;
     simulate(`${verb} ${keyText}: a correction keeps a latecomer's edit, after the sender was killed`, async (lab) => {
       const { teacher, pupil, join, publish, edit, read, begin, outcome, deliver } = await room(lab, verb, settings);
       publish('exam/sheet', 'Answer:');

@@ -119,7 +119,8 @@ simulate('a latecomer brings nothing back to a machine whose user has removed it
 
 simulate('a machine that declines does not end it for the others', async (lab) => {
   const exam = await Exam.open(lab, { key: null });
-  const sha1 = await exam.send('room');
+  await exam.share('room');
+  const [{ sha1 }] = exam.teacher.contents;
   const anna = await exam.pupil('anna');
   await exam.shows(anna, 'asked');
   await anna.call(async (_, service) => service.declineOffer(sha1));

@@ -54,8 +54,7 @@ export class AwaitedNames {
       if (this.#waits.size >= MAX_AWAITED) {
         throw new PeerError('TOO_MANY', `the peer already waits for ${MAX_AWAITED} names; remove some of them`);
       }
-      await entry.save({ awaited: request });
-      await this.#entries.audiences.allowHere(entry);
+      await Promise.all([entry.save({ awaited: request }), this.#entries.audiences.allowHere(entry)]);
       return this.#begin(entry, request);
     });
   }

@@ -21,7 +21,7 @@ import { inSoak } from '../../runtime/testing/variants.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Room } from '../control/testing/room.ts';
 import { folderOfSender } from './sender-folder.ts';
-import { acceptNext, rowOf } from './testing/offer-steps.ts';
+import { acceptNext, isOffered, rowOf } from './testing/offer-steps.ts';
 
 const EDITS = {
   overwritten: (path) => writeFileSync(path, 'mine', { flag: 'r+' }),
@@ -47,7 +47,7 @@ async function pair(t, verb, file = 'work/task', key = generateMemberKey()) {
   /** Returns the first report that ends a wait, so that a false one in between fails the test. */
   const deliver = async (options = {}, expected = 'done', sender = boss) => {
     const delivery = await begin(options, sender);
-    const isOver = ({ state }) => state !== 'silent' && state !== 'downloading';
+    const isOver = (row) => row.state !== 'silent' && row.state !== 'downloading' && isOffered(row);
     const row = await waitFor('an outcome', async () => (await delivery.machines()).find(isOver));
     assert.equal(row.state, expected, String(row.reason));
     return row;

@@ -43,7 +43,7 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
     peer: {
       scope,
       port: 2,
-      discovery: common.discovery,
+      discovery: { ...common.discovery, networks: { around: () => ({ ids: [] }) } },
       contents: { all: [], get: () => undefined, download: () => new Promise(() => {}) },
     },
     machine: { name: 'pc-7', labels: [], folder: 'data' },

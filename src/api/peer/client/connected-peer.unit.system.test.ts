@@ -19,7 +19,7 @@ let api: PeerApi | undefined;
 after(() => api?.close());
 
 peerControlConformance('A peer behind its API', async (peer, data) => {
-  const service = await peer.serve({ uploadFolder: join(data, 'uploads') });
+  const service = await peer.serve({ uploadFolder: join(data, 'uploads'), machine: { name: 'own', labels: [] } });
   api = await startPeerApi(peer, service, { port: 0, token: TOKEN, logger: new Logger(SILENT) });
   await note(data, api);
   return await connectPeer({ data });

@@ -125,7 +125,7 @@ export class Deliveries {
 
   /** Call it before hashing for a private delivery. @throws {PeerError} NEEDS_KEY if nobody could confirm a code */
   requireKeyOrUser({ confirm, confirmations }: Confirming): void {
-    if (this.#key === null && !confirm && !confirmations && !this.#jobs) throw needsKeyError();
+    if (this.#key === null && !confirm && !confirmations && !this.questions.isShown) throw needsKeyError();
   }
 
   /** Looks for machines while a content is still being hashed, so that its delivery can end sooner. */

@@ -381,7 +381,9 @@ export class DeliveryLoop {
     if (until === null) return undefined;
     const machines = this.#machines();
     const isOver = state.name !== 'open' || state.wait.isOver(machines, clock.now(), this.#recipients.isSearchComplete);
-    const hasGivenUp = isOver && state.name === 'open' && this.#needsConfirmation;
+    // A machine that has shown its code and is only paused may still continue, and its reason must stay visible.
+    const mayContinue = machines.some((each) => each.state === 'paused' && each.code !== undefined);
+    const hasGivenUp = isOver && state.name === 'open' && this.#needsConfirmation && !mayContinue;
     return (
       (isOver ? endOf(machines) : undefined) ?? (hasGivenUp || this.#recipients.hasExpired ? 'expired' : undefined)
     );

@@ -16,6 +16,8 @@ export interface OpenQuestion extends Omit<CodeQuestion, 'signal'> {
 export class OpenQuestions {
   /** Emits each new question. */
   readonly asked = new Emitter<OpenQuestion>();
+  /** True once pages or an API show the questions. In a program's own peer, nobody would see them. */
+  isShown = false;
   readonly #random: Environment['random'];
   readonly #open = new Map<string, { readonly question: OpenQuestion; readonly answer: (isSame: boolean) => void }>();
 

@@ -141,6 +141,7 @@ export class PeerService {
     this.#peer = peer;
     this.#userFolder = userFolder;
     this.#deliveries = parts.deliveries;
+    this.#deliveries.questions.isShown = true;
     this.#downloads = [downloads, ...otherFolders];
     this.#shareFolder = shareFolder === undefined ? undefined : new ShareFolder(shareFolder);
     this.#browsed = this.#shareFolder ?? homeOf(homeFolder);

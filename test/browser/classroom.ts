@@ -29,7 +29,7 @@ os.networkInterfaces = () => {
 };
 syncBuiltinESMExports();
 
-async function actAs<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
+export async function actAs<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
   acting = name;
   try {
     return await act();

@@ -254,7 +254,7 @@ export class ContentOffers {
     const remainingMs = () => {
       const isEmpty = this.#answering.length === 0;
       if (!isEmpty && this.#search.isComplete) return 0;
-      // A machine whose firewall drops multicast DNS may need a second to make itself known.
+      // A busy machine answers late, and an empty list would say that none runs.
       return sinceMs + LIST_MS + Math.max(this.#search.slownessMs, isEmpty ? LIST_MS : 0) - this.#scope.clock.now();
     };
     if (remainingMs() <= 0) return;

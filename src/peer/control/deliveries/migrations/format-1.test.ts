@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Scope } from '../../../../runtime/scope.ts';
 import { pinnedRecord } from '../pinned-record.ts';
 import { fromFormat1 } from './format-1.ts';
 
-const peer = { paths: { entries: { withSha1: () => ({ id: 'entry' }) } }, contents: new Map() };
+const peer = { paths: { entries: { withSha1: () => ({ id: 'entry' }) } }, contents: new Map(), scope: Scope.root() };
 
 test('an address in a record of 0.6.0 means the machine that has answered there', async () => {
   const anna = { machine: 'a1', name: 'anna', host: '10.0.0.2', targets: ['10.0.0.2'] };

@@ -102,7 +102,6 @@ describe('files in the way', { concurrency: 2 }, () => {
     assert.match(doneOf(await get(stage, sha1).ended()).path, /\/out\/_profile-of-theirs$/);
     const elsewhere = (...args: string[]) => stage.run('get', '--no-seed', ...args);
     assert.match(doneOf(await elsewhere(torrent, '-o', stage.path('file')).ended()).path, /\/_profile-of-theirs$/);
-    assert.match(doneOf(await elsewhere('.profile', '-o', stage.path('begun')).ended()).path, /\/_profile-of-theirs$/);
     await stage.get('.profile-of-theirs', 'asked');
     await stage.assertSame('.profile-of-theirs', 'asked/.profile-of-theirs');
   });

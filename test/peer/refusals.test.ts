@@ -99,7 +99,7 @@ test('a refused command changes nothing, and fails in the background as in the f
     },
     {
       why: 'missing paths',
-      args: ['send', missing, `${missing}2`, '--to', 'pc'],
+      args: ['share', missing, `${missing}2`, '--to', 'pc'],
       code: 'SOME_FAILED',
       message: /no such file/,
     },

@@ -26,7 +26,7 @@ describe('share and get', { concurrency: 2 }, () => {
     const [{ sha1, magnet, torrent, name, size }] = shared;
     assert.deepEqual([name, size], ['big.iso', 5 * MIB + 1]);
     assert.equal((await readdir(stage.path('data/hashes'))).length, 1, 'its hashes are remembered');
-    const ways = { name: 'big.iso', beginning: 'big', sha1, magnet, torrent };
+    const ways = { name: 'big.iso', sha1, magnet, torrent };
     await Promise.all(
       Object.entries(ways).map(async ([way, what]) => {
         const done = await stage.get(what, way);

@@ -41,7 +41,8 @@ for (const [deliver, exact, flag] of [
     await deliver(exam, 'room', exact);
     await deliver(exam, 'ben');
     await deliver(exam, 'carl', exact);
-    await exam.restart();
+    // Without a key, `send` does not outlast its peer.
+    if (deliver === share) await exam.restart();
     const pupils = [await exam.pupil('anna'), await exam.pupil('ben'), await exam.pupil('carl', [])];
     await lab.sleep(NOTICED_MS);
     const modes = pupils.map((pupil) => offersOf(pupil).map((offer) => offer[flag] === true));

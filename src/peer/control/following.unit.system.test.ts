@@ -36,7 +36,7 @@ describe('Following', { concurrency: 4 }, () => {
     );
   });
 
-  it('never takes a longer name for the typed one, which a plain download does', async (t) => {
+  it('never takes a longer name for the typed one', async (t) => {
     const room = new Room(t);
     await room.write('lesson/task', 'one');
     await room.write('lesson-old/task', 'other');
@@ -54,7 +54,7 @@ describe('Following', { concurrency: 4 }, () => {
       ['rejected', 'rejected'],
     );
     assert.equal(pupil.has(other.sha1), false);
-    assert.equal((await pupil.get('lesson-o')).sha1, other.sha1);
+    await assert.rejects(pupil.get('lesson-o'), { meant: 'lesson-old' });
   });
 
   it('takes over an earlier download, keeps edits, and continues without the publisher', async (t) => {

@@ -38,7 +38,7 @@ import type {
 import { closedError, PeerError, unknownContent } from './peer-error.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
-import { type LocalGetOptions, startDownload, type TorrentBytes } from './start-download.ts';
+import type { LocalGetOptions, TorrentBytes } from './start-download.ts';
 import { StatusList, type StatusWatch } from './status-list.ts';
 import { isWebUrl } from './torrent-path.ts';
 import { type Asked, UserMemory, type UserMemoryOptions } from './user-memory.ts';
@@ -154,6 +154,7 @@ export class LocalPeer implements PeerControl {
     const news: string[] = [];
     const { onWarning = (message: string) => void news.push(message) } = options;
     const take = async (asked: Asked) => await this.#memory?.take(asked, onWarning);
+    const { startDownload } = await import('./start-download.ts');
     const start = () => startDownload(this.#peer, { ...request, take, scope: this.#scope });
     const { isKnown, ...started } = await (this.#memory?.request(start) ?? start());
     const { sha1, warnings } = started;

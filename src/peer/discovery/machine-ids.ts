@@ -68,15 +68,6 @@ export function isAt({ host, addresses }: Likeness, address: string): boolean {
   return host === address || (addresses?.some((each) => withoutZone(each) === withoutZone(address)) ?? false);
 }
 
-/** Returns the id of a machine that has not answered this process. Once it does, it gets one from `MachineIds`. */
-export function absentIdOf({ machine, host }: Likeness): string {
-  return `${machine}@${host}`;
-}
-
-export function isAbsentId(id: string): boolean {
-  return id.includes('@');
-}
-
 interface Known {
   readonly id: string;
   process: string;

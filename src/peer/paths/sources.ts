@@ -5,7 +5,7 @@ import { CodedError } from '../../runtime/coded-error.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Entries } from './entries.ts';
 import { type Entry, type EntryParts, PlacedEntry } from './entry.ts';
-import { Follower, type FollowerParts } from './following/follower.ts';
+import type { Follower, FollowerParts } from './following/follower.ts';
 import type { SavedFollow, SavedWatch, VersionSource } from './following/version-source.ts';
 import type { Watcher, WatcherParts, WatchOptions } from './following/watcher.ts';
 import type { SharedPath, SharePathOptions } from './share-path.ts';
@@ -72,6 +72,7 @@ export class Sources {
     const { sha1, folder } = content;
     const entry = this.#entryToFollow(content, publisher);
     const isDone = await entry.loop.steer(async () => {
+      const follower = await followerModule();
       if (!entry.source && !this.#parts.contents.get(sha1)) return true;
       // Earlier commands may have given either of them another source.
       const other = this.entryOf(sha1)?.source;
@@ -81,7 +82,7 @@ export class Sources {
         const peers = options.peers.map(({ host, port }) => ({ host, port }));
         const saved: SavedFollow = { ...options, role: 'follow', id: this.#newId(), sha1, folder, peers, kept: [] };
         if (entry instanceof PlacedEntry) entry.versions.adopt(sha1);
-        this.#set(entry, this.#follower(entry, saved), content.isPausedByHand);
+        this.#set(entry, this.#follower(follower, entry, saved), content.isPausedByHand);
       }
       if (request !== undefined) entry.source!.requests?.push(request);
       await entry.saveSource(true);
@@ -116,7 +117,9 @@ export class Sources {
     if (!content && !entry.next && !isFirst) return await entry.save({ source: undefined });
     if (content && !entry.next) placed?.versions.adopt(content.sha1);
     const source =
-      saved.role === 'watch' ? (await this.#watcher(placed!, saved, {})).source : this.#follower(entry, saved);
+      saved.role === 'watch'
+        ? (await this.#watcher(placed!, saved, {})).source
+        : this.#follower(await followerModule(), entry, saved);
     await entry.loop.steer(async () => this.#set(entry, source, isPaused, [saved.sha1]));
     // The last run may have ended in the middle of a pause or a resume.
     const isAnyRunning = source.sha1s.some((sha1) => contents.get(sha1)?.isPausedByHand === false);
@@ -155,9 +158,9 @@ export class Sources {
     return watcherOf(saved, first, { ...this.#parts, share });
   }
 
-  #follower(first: Entry, saved: SavedFollow): Follower {
+  #follower(loaded: FollowerModule, first: Entry, saved: SavedFollow): Follower {
     let entry = first;
-    return new Follower(saved, first instanceof PlacedEntry ? first.versions : undefined, {
+    return new loaded.Follower(saved, first instanceof PlacedEntry ? first.versions : undefined, {
       ...this.#parts,
       // A follower has an entry of its own until its download has a place.
       audienceOf: (sha1) =>
@@ -186,6 +189,13 @@ export class Sources {
   #newId(): string {
     return this.#parts.scope.random.bytes(ID_BYTES).toString('hex');
   }
+}
+
+type FollowerModule = typeof import('./following/follower.ts');
+
+/** Most peers follow nothing. */
+function followerModule(): Promise<FollowerModule> {
+  return import('./following/follower.ts');
 }
 
 function requireNoFollower({ source, path }: PlacedEntry): void {

@@ -38,7 +38,14 @@ async function scene(t: TestContext, info: { infoHash: Uint8Array; infoBytes: Ui
     transportFor: () => transport,
     isHere: () => false,
   });
-  const dial = () => dialer.connect({ scope, candidates, linkOwner: search, wake: dial } as unknown as PeerContent);
+  const dial = () =>
+    dialer.connect({
+      scope,
+      candidates,
+      linkOwner: search,
+      wake: dial,
+      allowsLink: () => true,
+    } as unknown as PeerContent);
   const search = new MetadataFetch({
     scope,
     infoHash: info.infoHash,

@@ -49,7 +49,7 @@ export interface UrlJob {
   readonly addedMs: number;
   /** Only while it is unfinished, and stored only by a peer that resumes it by itself. */
   readonly request?: UrlRequest | undefined;
-  /** `withdrawn` if an earlier release shared the file unasked, until the user repeats the request. */
+  /** `withdrawn` if nothing records that the user wants the file shared, until the user repeats the request. */
   readonly sharing: 'on request' | 'withdrawn';
   readonly isPaused?: boolean | undefined;
   /** What it showed when the user last paused it. */

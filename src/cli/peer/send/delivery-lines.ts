@@ -1,7 +1,7 @@
 // What `list`, `stop` and `remove` say about deliveries, and about what other machines have handed in.
 
+import { isAbsentId } from '../../../peer/base/absent-id.ts';
 import { pathOf } from '../../../peer/control/completion.ts';
-import { isRemembered } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type { HandInCount } from '../../../peer/control/deliveries/hand-in-counts.ts';
 import type { ContentStatus, DeliverySummary } from '../../../peer/control/peer-control.ts';
 import { localMinute } from '../../../runtime/text/local-time.ts';
@@ -51,7 +51,8 @@ export function deliveryLines(content: ContentStatus): string[] {
   if (!delivery) return [];
   const remarks = delivery.remarks.map(({ name, text }) => ({ name, reason: text }));
   if (isEverywhere(delivery) && remarks.length === 0) return [];
-  const hint = delivery.state === 'open' && delivery.missing.some(isRemembered) ? [`  ${FORGET_HINT}`] : [];
+  const hint =
+    delivery.state === 'open' && delivery.missing.some(({ id }) => isAbsentId(id)) ? [`  ${FORGET_HINT}`] : [];
   const heading = `${shownPath(pathOf(content))}: ${countText(delivery)}${outlook(delivery)}`;
   return [heading, ...byReason([...delivery.missing, ...remarks]), ...hint];
 }

@@ -3,9 +3,10 @@
 // Only an answer that names its hand-out counts. Any other file is merely received.
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
+import { absentIdOf } from '../../base/absent-id.ts';
 import { isIncomplete } from '../../base/lacks.ts';
 import type { HandOut } from '../../content/signing/hand-outs.ts';
-import { absentIdOf, absentOf, type Likeness } from '../../discovery/machine-ids.ts';
+import { absentOf, type Likeness } from '../../discovery/machine-ids.ts';
 import type { UndecidedOffer } from '../../sending/received-offer.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import { answersTo, isAddress, isAll, isSameAddress, type Named, pinOf, sentAs } from '../../sending/targets.ts';

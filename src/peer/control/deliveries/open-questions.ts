@@ -5,6 +5,9 @@ import type { Environment } from '../../../runtime/scope.ts';
 import type { CodeQuestion } from '../peer-control.ts';
 import { PeerError } from '../peer-error.ts';
 
+/** A command asks its own user instead. */
+export { Confirmations } from '../../sending/private/confirmations.ts';
+
 const ID_BYTES = 8;
 
 export interface OpenQuestion extends Omit<CodeQuestion, 'signal'> {

@@ -4,7 +4,8 @@
 // wire, so they are joined by name. The row of a machine with several logins describes the one that came last.
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
-import { absentIdOf, type Likeness, pairUp } from '../../discovery/machine-ids.ts';
+import { absentIdOf } from '../../base/absent-id.ts';
+import { type Likeness, pairUp } from '../../discovery/machine-ids.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
 import { upgradeReasonOf } from '../../sending/other-protocol.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';

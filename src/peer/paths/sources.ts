@@ -72,7 +72,7 @@ export class Sources {
     const { sha1, folder } = content;
     const entry = this.#entryToFollow(content, publisher);
     const isDone = await entry.loop.steer(async () => {
-      const follower = await followerModule();
+      const Loaded = await loadFollower();
       if (!entry.source && !this.#parts.contents.get(sha1)) return true;
       // Earlier commands may have given either of them another source.
       const other = this.entryOf(sha1)?.source;
@@ -82,7 +82,7 @@ export class Sources {
         const peers = options.peers.map(({ host, port }) => ({ host, port }));
         const saved: SavedFollow = { ...options, role: 'follow', id: this.#newId(), sha1, folder, peers, kept: [] };
         if (entry instanceof PlacedEntry) entry.versions.adopt(sha1);
-        this.#set(entry, this.#follower(follower, entry, saved), content.isPausedByHand);
+        this.#set(entry, this.#follower(Loaded, entry, saved), content.isPausedByHand);
       }
       if (request !== undefined) entry.source!.requests?.push(request);
       await entry.saveSource(true);
@@ -119,7 +119,7 @@ export class Sources {
     const source =
       saved.role === 'watch'
         ? (await this.#watcher(placed!, saved, {})).source
-        : this.#follower(await followerModule(), entry, saved);
+        : this.#follower(await loadFollower(), entry, saved);
     await entry.loop.steer(async () => this.#set(entry, source, isPaused, [saved.sha1]));
     // The last run may have ended in the middle of a pause or a resume.
     const isAnyRunning = source.sha1s.some((sha1) => contents.get(sha1)?.isPausedByHand === false);
@@ -158,9 +158,9 @@ export class Sources {
     return watcherOf(saved, first, { ...this.#parts, share });
   }
 
-  #follower(loaded: FollowerModule, first: Entry, saved: SavedFollow): Follower {
+  #follower(Loaded: typeof Follower, first: Entry, saved: SavedFollow): Follower {
     let entry = first;
-    return new loaded.Follower(saved, first instanceof PlacedEntry ? first.versions : undefined, {
+    return new Loaded(saved, first instanceof PlacedEntry ? first.versions : undefined, {
       ...this.#parts,
       // A follower has an entry of its own until its download has a place.
       audienceOf: (sha1) =>
@@ -191,11 +191,9 @@ export class Sources {
   }
 }
 
-type FollowerModule = typeof import('./following/follower.ts');
-
 /** Most peers follow nothing. */
-function followerModule(): Promise<FollowerModule> {
-  return import('./following/follower.ts');
+async function loadFollower(): Promise<typeof Follower> {
+  return (await import('./following/follower.ts')).Follower;
 }
 
 function requireNoFollower({ source, path }: PlacedEntry): void {

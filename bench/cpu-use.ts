@@ -45,7 +45,7 @@ export function threadSeconds(pid: number): Map<string, number> {
 
 /** Waits until a process has stopped working, and returns the same. */
 export async function restingSeconds(pid: number, restMs = 300): Promise<number> {
-  for (let before = treeTicks(pid); ; ) {
+  for (let before = treeTicks(pid); ;) {
     await delay(restMs);
     const now = treeTicks(pid);
     if ((now - before) / TICKS_PER_SECOND <= (RESTING_SHARE * restMs) / 1000) return now / TICKS_PER_SECOND;
@@ -56,7 +56,7 @@ export async function restingSeconds(pid: number, restMs = 300): Promise<number>
 /** Waits until all the benchmark's programs together have been nearly idle for `restMs`. */
 export async function programsRest(restMs = 250): Promise<void> {
   const restingShare = RESTING_SHARE + IDLE_PEER_SHARE * runningPids().length;
-  for (let before = programSeconds(); ; ) {
+  for (let before = programSeconds(); ;) {
     await delay(restMs);
     const now = programSeconds();
     if (now - before <= (restingShare * restMs) / 1000) return;

@@ -8,7 +8,7 @@ export async function shrink(input: Uint8Array, fails: (input: Uint8Array) => Pr
   const endMs = performance.now() + MAX_MS;
   let tries = 0;
   for (let size = Math.ceil(shortest.length / 2); size > 0; size = Math.floor(size / 2)) {
-    for (let at = 0; at < shortest.length; ) {
+    for (let at = 0; at < shortest.length;) {
       if (++tries > MAX_TRIES || performance.now() > endMs) return shortest;
       const shorter = Buffer.concat([shortest.subarray(0, at), shortest.subarray(at + size)]);
       if (await fails(shorter)) shortest = shorter;

@@ -201,7 +201,7 @@ function usedSeconds(): number {
 }
 
 async function quiet(): Promise<void> {
-  for (let before = usedSeconds(); ; ) {
+  for (let before = usedSeconds(); ;) {
     await delay(QUIET_MS);
     const now = usedSeconds();
     if (now - before < (QUIET_SHARE * QUIET_MS) / 1000) return;

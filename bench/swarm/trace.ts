@@ -15,7 +15,7 @@ export interface Traced {
 export async function trace(lan: ShapedLan, { machines, bytes, boundS }: Traced, signal: AbortSignal): Promise<void> {
   const began = performance.now();
   const before = lan.sentBytes();
-  for (let usedS = programSeconds(); await delay(TRACE_MS, true, { signal }).catch(() => false); ) {
+  for (let usedS = programSeconds(); await delay(TRACE_MS, true, { signal }).catch(() => false);) {
     const now = lan.sentBytes();
     const [seeder, ...others] = machines.map((machine) => (now.get(machine)! - before.get(machine)!) / bytes);
     const mean = others.reduce((sum, one) => sum + one, 0) / others.length;

@@ -102,7 +102,7 @@ export async function runTrial(
 async function propose(client: LogClient, entries: readonly IndexedBatch[], rate: number | undefined): Promise<bigint> {
   const began = performance.now();
   let last = 0n;
-  for (let next = 0; next < entries.length; ) {
+  for (let next = 0; next < entries.length;) {
     const due = rate ? Math.ceil(((performance.now() - began) * rate) / 1000 / CHANGES_PER_ENTRY) : entries.length;
     const group = entries.slice(next, Math.min(due, next + GROUP_ENTRIES));
     if (group.length === 0) await delay(1);

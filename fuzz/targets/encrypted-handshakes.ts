@@ -50,7 +50,7 @@ export const encryptedHandshakes: Target = {
     const make = () => (side % 2 === 0 ? responder() : initiator());
     const whole = hear(make(), [bytes]);
     const cuts: Uint8Array[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + random.integer(1, random.pick([7, 100, 1_000]));
       cuts.push(bytes.subarray(at, end));
       at = end;

@@ -24,7 +24,7 @@ export const memberFrames: Target = {
     ),
   check(input, random) {
     const cuts: Uint8Array[] = [];
-    for (let at = 0; at < input.length; ) {
+    for (let at = 0; at < input.length;) {
       const end = at + random.integer(1, random.pick([1, 9, 1_000]));
       cuts.push(input.subarray(at, end));
       at = end;

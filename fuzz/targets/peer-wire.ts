@@ -30,7 +30,7 @@ export const peerWire: Target = {
   check(input, random) {
     const whole = hear([input]);
     const cuts: Uint8Array[] = [];
-    for (let at = 0; at < input.length; ) {
+    for (let at = 0; at < input.length;) {
       const end = at + random.integer(1, random.pick([1, 7, 100, 10_000]));
       cuts.push(input.subarray(at, end));
       at = end;

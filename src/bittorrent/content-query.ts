@@ -26,7 +26,7 @@ export function parseContentQuery(urlData: string): ContentQuery {
   const content: ContentQuery = {};
   const question = urlData.indexOf('?');
   if (question < 0) return content;
-  for (let at = question + 1; at < urlData.length; ) {
+  for (let at = question + 1; at < urlData.length;) {
     const ampersand = urlData.indexOf('&', at);
     const end = ampersand < 0 ? urlData.length : ampersand;
     if (urlData.startsWith(NAME_KEY, at)) {

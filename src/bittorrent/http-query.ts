@@ -88,7 +88,7 @@ export function parseAnnounceQuery(text: string, start = 0): AnnounceQuery {
     name: undefined,
     size: undefined,
   };
-  for (let at = start; at < text.length; ) {
+  for (let at = start; at < text.length;) {
     const end = endOfField(text, at);
     const equals = endOfKey(text, at, end);
     const key = knownKey(text, at, equals);
@@ -106,7 +106,7 @@ export function parseAnnounceQuery(text: string, start = 0): AnnounceQuery {
  */
 export function parseScrapeQuery(text: string, start = 0): Uint8Array[] {
   const infoHashes: Uint8Array[] = [];
-  for (let at = start; at < text.length && infoHashes.length < MAX_HTTP_SCRAPE_HASHES; ) {
+  for (let at = start; at < text.length && infoHashes.length < MAX_HTTP_SCRAPE_HASHES;) {
     const end = endOfField(text, at);
     const equals = endOfKey(text, at, end);
     if (knownKey(text, at, equals) === INFO_HASH) {

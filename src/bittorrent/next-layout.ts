@@ -36,7 +36,7 @@ export function nextArrangement(earlier: FileTable, files: FileTable, pieceLengt
   let count = 0;
   /** How far the next entry would lie before its earlier position. */
   let shift = 0;
-  for (let index = 0; index < earlier.length; ) {
+  for (let index = 0; index < earlier.length;) {
     while (index < earlier.length && successors[index] === GAP) shift += earlier.lengthOf(index++);
     const nextGap = successors.indexOf(GAP, index);
     const end = nextGap < 0 ? earlier.length : nextGap;

@@ -22,7 +22,7 @@ export function encodeOtherAddresses({ isAnswer, hosts }: OtherAddresses): Uint8
 /** Ignores what follows MAX_OTHER_ADDRESSES, or an entry that is no address. Later releases may add more there. */
 export function parseOtherAddresses(payload: Uint8Array): OtherAddresses {
   const hosts: string[] = [];
-  for (let at = 1; at < payload.length && hosts.length < MAX_OTHER_ADDRESSES; ) {
+  for (let at = 1; at < payload.length && hosts.length < MAX_OTHER_ADDRESSES;) {
     const end = at + 1 + payload[at];
     const host = end <= payload.length && formatIp(payload.subarray(at + 1, end));
     if (!host) break;

@@ -39,7 +39,7 @@ export class NetworkSet {
   /** @param length of the address at `at`: 4 or 16 */
   has(bytes: Uint8Array, at: number, length: number): boolean {
     const networks = this.#outermost[length];
-    for (let low = 0, high = networks.length; low < high; ) {
+    for (let low = 0, high = networks.length; low < high;) {
       const middle = (low + high) >> 1;
       const side = sideOf(bytes, at, networks[middle]);
       if (side === 0) return true;

@@ -52,7 +52,7 @@ export function patchOf(baseBytes: Uint8Array, newBytes: Uint8Array): Uint8Array
 export function applyPatch(base: Uint8Array, patchBytes: Uint8Array): Uint8Array {
   const patch = bufferOf(patchBytes);
   const parts: Uint8Array[] = [];
-  for (let at = 0; at < patch.length; ) {
+  for (let at = 0; at < patch.length;) {
     const from = patch.readUInt32BE(at);
     const to = from + patch.readUInt32BE(at + 4);
     const end = at + STEP_BYTES + patch.readUInt32BE(at + 8);

@@ -23,7 +23,7 @@ export function atOnce<Result>(steps: Steps<Result>): Result {
 
 /** Does the work, and lets the event loop run in between. Short work is done before this returns. */
 export async function inSlices<Result>(steps: Steps<Result>, clock: Clock = SYSTEM_CLOCK): Promise<Result> {
-  for (let endMs = clock.now() + SLICE_MS; ; ) {
+  for (let endMs = clock.now() + SLICE_MS; ;) {
     const step = steps.next();
     if (step.done) return step.value;
     if (clock.now() < endMs) continue;

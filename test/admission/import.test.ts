@@ -107,7 +107,7 @@ test('no instance of a new cluster serves a content before the allow-list of one
     return instances.use(await startSwarmkeeper({ network, args }));
   });
   const firstReplies = ports.map(async (port) => {
-    for (const end = performance.now() + 60_000; performance.now() < end; ) {
+    for (const end = performance.now() + 60_000; performance.now() < end;) {
       const reply = await httpAnnounce(port, announceQuery(parseInfoHash(unlisted), 1)).then(() => 'served', String);
       if (/served|does not serve/.test(reply)) return reply;
     }

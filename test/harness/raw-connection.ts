@@ -128,7 +128,7 @@ export async function exchange(
 
 function parseReplies(bytes: Buffer, bodies: boolean): HttpReply[] {
   const replies: HttpReply[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const headEnd = bytes.indexOf('\r\n\r\n', at);
     if (headEnd < 0) break;
     const [statusLine, ...lines] = bytes.toString('latin1', at, headEnd).split('\r\n');

@@ -56,7 +56,7 @@ export class TrackerApi {
   /** Returns all contents, from as many pages as necessary. */
   async contents(): Promise<Contents['contents']> {
     const contents: Contents['contents'] = [];
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const page = await this.#get(`/api/v1/contents?limit=1000${after}`, ContentsSchema);
       contents.push(...page.contents);
       if (page.next === null) return contents;
@@ -74,7 +74,7 @@ export class TrackerApi {
     });
     if (first === undefined) return undefined;
     const peers = [...first.peers];
-    for (let { next } = first; next !== null; ) {
+    for (let { next } = first; next !== null;) {
       const page = await this.#get(`${path}?after=${next}`, ContentDetailSchema, adminToken);
       peers.push(...page.peers);
       next = page.next;

@@ -87,7 +87,7 @@ async function answersWithin(ms: number, stage: Stage, lan: Lan): Promise<number
   await using socket = await ClientSocket.open(lan.host(CLIENT).address);
   const answers: number[] = [];
   socket.onReply((_, source) => answers.push(source));
-  for (const end = performance.now() + ms; performance.now() < end; ) {
+  for (const end = performance.now() + ms; performance.now() < end;) {
     socket.send(encodeConnectRequest(newTransactionId()), stage.network.group);
     for (const { host, clientPort: port } of stage.alive) {
       socket.send(encodeConnectRequest(newTransactionId()), { host, port });

@@ -134,7 +134,7 @@ async function sendSome(lan: Lan, from: string, to: string, count: number, bytes
   const before = await countsOf(lan, from, to);
   let after = before;
   const since = (what) => after[what] - before[what];
-  for (let sent = 0; sent < count; ) {
+  for (let sent = 0; sent < count;) {
     // Send a few at a time, and read them before the next ones, because the receiver's buffer is small.
     for (const end = Math.min(count, sent + BURST); sent < end; sent++) {
       sender.send(randomBytes(bytes), receiver.address().port, lan.host(to).address);

@@ -13,7 +13,7 @@ const MORE_SECONDS = 300;
 
 function* randomFaults(): Generator<Fault> {
   const random = new Random(seed);
-  for (const end = performance.now() + seconds * 1_000; performance.now() < end; ) {
+  for (const end = performance.now() + seconds * 1_000; performance.now() < end;) {
     const kind = random.chance(0.1) ? 'kill all' : random.pick(['kill', 'pause', 'cut'] as const);
     yield { kind, hitsMaster: random.chance(0.5) };
   }

@@ -89,7 +89,7 @@ export class SimulatedClient {
   /** Announces until the world is over, and its last announce is acknowledged. The last run may end in any way. */
   async run(): Promise<void> {
     const random = this.#random;
-    for (let resumes = false; !this.#world.isOver; ) {
+    for (let resumes = false; !this.#world.isOver;) {
       await (resumes ? this.#resume() : this.begin());
       await this.#transfer();
       const crashes = !this.#hasStrayStart && random.chance(0.3);

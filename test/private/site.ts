@@ -52,7 +52,7 @@ export class Site {
 
   /** Reads the feed of totals to its end, in small pages. If this fails, another instance can continue. */
   async follow(instance: Instance, timeoutMs?: number): Promise<void> {
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       const page = await this.ask(instance, `totals?limit=50&cursor=${this.cursor}`, FeedSchema, timeoutMs);
       for (const totals of page.totals) {
         const key = keyOf(totals);
@@ -66,7 +66,7 @@ export class Site {
   /** Does the same with the feed of clients. @returns the keys of the pairs that it has named, and the IDs of removed users */
   async followClients(instance: Instance, timeoutMs?: number): Promise<Set<string>> {
     const named = new Set<string>();
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       const path = `clients?limit=20&cursor=${this.#clientsCursor}`;
       const page = await this.ask(instance, path, ClientsFeedSchema, timeoutMs);
       for (const user of page.removedUsers) {
@@ -86,7 +86,7 @@ export class Site {
   /** Reads a list of present clients, in small pages. @param owner `users/ID` or `contents/SHA1` */
   async listClients(instance: Instance, owner: string, timeoutMs?: number): Promise<Client[]> {
     const clients: Client[] = [];
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const page = await this.ask(instance, `${owner}/clients?limit=3${after}`, ClientsSchema, timeoutMs);
       clients.push(...page.clients);
       if (page.next === null) return clients;

@@ -50,7 +50,7 @@ simulate('a publisher and its follower keep nothing of earlier versions in memor
   await follower.call((peer) => peer.get('lesson', { follow: true }));
   let version = 1;
   const objectsAfter = async (versions) => {
-    for (const last = version + versions; version < last; ) {
+    for (const last = version + versions; version < last;) {
       lab.write(publisher, '/home/lesson/note', ++version);
       await lab.until(`version ${version}`, () => follower.contents[0]?.following?.version === version);
     }

@@ -45,7 +45,7 @@ export class Disk {
     const left = path.split('/').reverse();
     const folders = [this.root];
     const names: string[] = [];
-    for (let links = 0; left.length > 0; ) {
+    for (let links = 0; left.length > 0;) {
       const name = left.pop()!;
       const folder = folders.at(-1)!;
       if (folder.kind !== 'folder') return 'ENOTDIR';

@@ -23,7 +23,7 @@ test('the clients of a user and of a content are listed page by page', async (t)
   );
   const pages = async (path: string) => {
     const found: string[][] = [];
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const { clients, next } = ClientsSchema.parse(await get(`${path}/clients?limit=1${after}`));
       found.push(clients.map(nameOf));
       if (next === null) return found;

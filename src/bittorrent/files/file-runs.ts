@@ -25,7 +25,7 @@ export function withoutFiles(runs: readonly FileRun[], indexes: ArrayLike<number
   const rest: FileRun[] = [];
   let at = 0;
   for (const { from, to, count } of runs) {
-    for (let first = to; first < to + count; ) {
+    for (let first = to; first < to + count;) {
       while (at < indexes.length && indexes[at] < first) at++;
       const end = Math.min(to + count, indexes[at] ?? Number.POSITIVE_INFINITY);
       if (end > first) rest.push({ from: from + first - to, to: first, count: end - first });

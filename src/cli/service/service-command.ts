@@ -79,7 +79,7 @@ async function install(manager: ServiceManager, which: WhichPeer, isSystem: bool
   replaceFileSync(file, Buffer.from(encoding === 'utf8' ? text : `\ufeff${text}`, encoding), { isPrivate: false });
   manager.start();
   let state = await stateOf(manager, which);
-  for (const endMs = performance.now() + START_MS; state.running && !state.url && performance.now() < endMs; ) {
+  for (const endMs = performance.now() + START_MS; state.running && !state.url && performance.now() < endMs;) {
     await sleep(LOOK_MS);
     state = await stateOf(manager, which);
   }

@@ -19,7 +19,7 @@ async function made(content: Uint8Array, index = 7): Promise<SnapshotFiles> {
 
 /** Transfers a snapshot. `change` may corrupt a piece. */
 async function carry(from: SnapshotFiles, to: SnapshotFiles, change = (data: Uint8Array) => data): Promise<string> {
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const piece = await from.read(7, offset, CHUNK_BYTES);
     assert.ok(piece);
     const outcome = await to.stage(7, offset, change(piece.data), piece.last);

@@ -104,7 +104,7 @@ export class History {
     const { client, keys } = this.#options;
     const entries: LogEntry[] = [];
     let limit = FIRST_RECORDS;
-    for (let last = after; last < upTo; ) {
+    for (let last = after; last < upTo;) {
       const { read: found } = await transaction(client, [], [read(keys.record(last + 1), keys.log.to, limit)]);
       const [records] = found;
       if (records.length === 0) throw new Error(`etcd lacks log entry ${last + 1}`);

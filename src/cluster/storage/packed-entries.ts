@@ -67,7 +67,7 @@ export class PackedReader {
       const count = numbers.lengths.length;
       if (rows.first !== next || rows.last !== next + count - 1)
         throw corruption(`entries are missing from ${next} on`);
-      for (let at = 0; at < count; ) {
+      for (let at = 0; at < count;) {
         const start = at;
         let total = 0;
         while (at < count && (at === start || total + numbers.lengths[at] <= maxBytes)) total += numbers.lengths[at++];

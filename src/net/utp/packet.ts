@@ -68,7 +68,7 @@ export function readPacket(bytes: Uint8Array, start: number, end: number, into: 
   into.bytes = bytes;
   into.selectiveAckBytes = 0;
   let at = start + HEADER_BYTES;
-  for (let extension = bytes[start + 1]; extension !== NO_EXTENSION; ) {
+  for (let extension = bytes[start + 1]; extension !== NO_EXTENSION;) {
     if (at + EXTENSION_HEADER_BYTES > end) return false;
     const length = bytes[at + 1];
     const from = at + EXTENSION_HEADER_BYTES;

@@ -96,7 +96,7 @@ export class Bitfield {
   /** Yields the pieces in ascending order. */
   *[Symbol.iterator](): Generator<number, void> {
     for (let at = 0; at < this.#bytes.length; at++) {
-      for (let byte = this.#bytes[at]; byte !== 0; ) {
+      for (let byte = this.#bytes[at]; byte !== 0;) {
         const bit = Math.clz32(byte) - 24;
         yield at * 8 + bit;
         byte &= ~(0x80 >>> bit);

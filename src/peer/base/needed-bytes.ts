@@ -54,7 +54,7 @@ export class NeededBytes {
   }
 
   #miss(from: number, to: number): void {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to;) {
       const block = Math.floor(at / BLOCK_BYTES);
       if (this.#ends[block] === 0) this.#begins[block] = at;
       at = Math.min(to, (block + 1) * BLOCK_BYTES);

@@ -49,7 +49,7 @@ export interface NamedDownload {
  */
 export async function whenSuperseded(download: NamedDownload, signal: AbortSignal): Promise<never> {
   const { scope, content, found, find, isFollowed, received } = download;
-  for (let idleMs = 0; ; ) {
+  for (let idleMs = 0; ;) {
     const before = received();
     const waitMs = Math.min(LONGEST_LOOK_MS, Math.max(LOOK_MS, idleMs / 10));
     await scope.sleep(waitMs, signal);

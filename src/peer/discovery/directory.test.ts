@@ -136,7 +136,7 @@ test('the pages of a merged list have every content once, in order', async () =>
     };
     const unlisted = nearby.filter(({ place }) => place !== 'both').reverse();
     const names: (string | null)[] = [];
-    for (let after: string | null | undefined; after !== null; ) {
+    for (let after: string | null | undefined; after !== null;) {
       const page = await mergedPage({ sort: 'name', limit, after }, nearby, unlisted, askCluster);
       assert.ok(page.contents.length <= limit);
       names.push(...page.contents.map(({ name }) => name));

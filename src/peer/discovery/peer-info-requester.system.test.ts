@@ -236,7 +236,7 @@ describe('a requester with one tracker', () => {
     );
     const pages: number[] = [];
     const listed = new Set<string>();
-    for (let after: string | null | undefined; after !== null; ) {
+    for (let after: string | null | undefined; after !== null;) {
       const { contents: page, next } = await a.requester.search({ limit: PAGE, after });
       after = next;
       pages.push(page.length);

@@ -299,7 +299,7 @@ export class DiskFiles implements FileLayer {
 
   #fill(fd: number, fullPath: string, offset: number, into: Uint8Array): void {
     const read = this.#calls.read ?? readAnyway;
-    for (let at = 0; at < into.length; ) {
+    for (let at = 0; at < into.length;) {
       const count = read(fd, at === 0 ? into : into.subarray(at), offset + at);
       if (count === 0) {
         throw new FileError(

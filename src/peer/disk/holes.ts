@@ -24,7 +24,7 @@ export type IsHole = (fd: number, offset: number, bytes: number) => boolean;
 export function findHoles(bytes: Uint8Array, offset: number): ByteRange[] {
   const holes: ByteRange[] = [];
   let start = 0;
-  for (let at = areKnownZeros(bytes) ? bytes.length : 0; at < bytes.length; ) {
+  for (let at = areKnownZeros(bytes) ? bytes.length : 0; at < bytes.length;) {
     const end = Math.min(bytes.length, at + BLOCK_BYTES - ((offset + at) % BLOCK_BYTES));
     if (bytes[at] !== 0 || !areZeros(bytes.subarray(at, end))) {
       if (at - start >= MIN_HOLE_BYTES) holes.push({ start, end: at });
@@ -94,7 +94,7 @@ export function writeParts(
 
 /** @throws the system's error */
 export function writeAll(fd: number, bytes: Uint8Array, offset: number): void {
-  for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at, bytes.length - at, offset + at);
+  for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at, bytes.length - at, offset + at);
 }
 
 function makeHole(fd: number, start: number, end: number, punch: PunchHole | undefined): void {

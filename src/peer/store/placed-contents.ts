@@ -241,7 +241,7 @@ export class PlacedContents implements ContentCalls {
   }
 
   async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       await this.#changed.get(sha1)?.prove(offset, into.length);
       const ownChanges = this.#ownChanges;
       try {

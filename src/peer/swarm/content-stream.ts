@@ -33,7 +33,7 @@ export async function* streamContent(
   const reader = { first: 0, end: 0 };
   download.picker.urgent.add(reader);
   try {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const piece = Math.floor(at / pieceLength);
       reader.first = piece;
       reader.end = Math.ceil(Math.min(end, at + AHEAD_BYTES) / pieceLength);

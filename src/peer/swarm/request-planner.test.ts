@@ -53,7 +53,7 @@ function setting(maxActive = PIECES) {
     planner,
     /** Lets time pass as the download does, second by second. */
     pass(ms: number) {
-      for (const end = nowMs + ms; nowMs < end; ) {
+      for (const end = nowMs + ms; nowMs < end;) {
         nowMs = Math.min(end, nowMs + 1_000);
         planner.tick(nowMs);
       }

@@ -66,7 +66,7 @@ export class FileHashes {
 /** Reads up to the offset `end`, or to the end of the file. Each chunk overwrites the one before. */
 export async function* chunksOf(file: FileHandle, start: number, end: number): AsyncGenerator<Uint8Array> {
   const buffer = Buffer.allocUnsafe(Math.min(end - start, READ_BYTES));
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const { bytesRead } = await file.read(buffer, 0, Math.min(buffer.length, end - at), at);
     if (bytesRead === 0) return;
     at += bytesRead;

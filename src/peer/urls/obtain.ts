@@ -115,7 +115,7 @@ async function copy(sha1: string, parts: UrlParts, crowd: Crowd, scope: Scope): 
 
 /** While the server does not answer, the neighbours are the only source anyway. */
 async function askForSize({ session, meeting, election }: Crowd, scope: Scope): Promise<void> {
-  for (let isKnown = false; !isKnown; ) {
+  for (let isKnown = false; !isKnown;) {
     await scope.sleep(TRUST_MS);
     if (meeting.own.phase !== 'fetching') isKnown = await learnSize(session, election, scope).catch(() => false);
   }

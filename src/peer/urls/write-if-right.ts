@@ -25,7 +25,7 @@ export async function writeIfRight(
   try {
     for await (const chunk of chunks) {
       signal.throwIfAborted();
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         at += (await file.write(chunk, at, chunk.length - at, hashes.bytes + at)).bytesWritten;
       }
       hashes.add(chunk);

@@ -17,7 +17,7 @@ const LONGEST_PAUSE_MS = 100;
 
 /** `rename` that waits for other programs to close the files. @throws the system's error */
 export async function renamePatiently(from: string, to: string): Promise<void> {
-  for (let wait: Wait | undefined; ; ) {
+  for (let wait: Wait | undefined; ;) {
     try {
       return await rename(from, to);
     } catch (error) {
@@ -31,7 +31,7 @@ export async function renamePatiently(from: string, to: string): Promise<void> {
 
 /** The same for callers that cannot use a promise. It blocks the thread while it waits. */
 export function renamePatientlySync(from: string | Buffer, to: string | Buffer): void {
-  for (let wait: Wait | undefined; ; ) {
+  for (let wait: Wait | undefined; ;) {
     try {
       renameSync(from, to);
       return;

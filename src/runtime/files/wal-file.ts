@@ -58,7 +58,7 @@ function rewrite(wal: string): void {
   const buffer = Buffer.allocUnsafe(REWRITE_BYTES);
   const fd = openSync(wal, 'r+');
   try {
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       const length = readSync(fd, buffer, 0, buffer.length, position);
       if (length === 0) break;
       position += writeSync(fd, buffer, 0, length, position);

@@ -115,7 +115,7 @@ export class TrackerState extends ServedState implements StateMachine {
     const time = batchTime(batch, view);
     this.clock.advanceTo(time);
     const seen = Math.floor(time / 1000);
-    for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
+    for (let at = BATCH_HEADER_BYTES; at < batch.length;) {
       const length = operationLength(batch, at);
       this.#applyOperation(batch, view, at, length, seen);
       this.table.memory.stamps.publish();
@@ -129,7 +129,7 @@ export class TrackerState extends ServedState implements StateMachine {
     const view = viewOf(batch);
     // This instance may become the master, and no sign of life may be later than its takeover.
     const seen = Math.floor(Math.min(batchTime(batch, view), this.clock.now()) / 1000);
-    for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
+    for (let at = BATCH_HEADER_BYTES; at < batch.length;) {
       const length = operationLength(batch, at);
       if (batch[at] === OP_TOUCH) this.#applyToPeer(batch, view, at, length, seen);
       at += length;

@@ -49,7 +49,7 @@ test('an index grows to a hundred thousand info-hashes and finds each', () => {
 
 test('no thousand new info-hashes rehash more than a small part of a large index', () => {
   const index = new InfoHashIndex(1 << 20, STRIDE);
-  for (let key = 0; key < 450_000; ) {
+  for (let key = 0; key < 450_000;) {
     const before = index.slots;
     for (const end = key + 1_000; key < end; key++) index.add(hashOf(key), 0);
     // About two of the 256 shards grow meanwhile.

@@ -156,7 +156,7 @@ export class RegionAllocator {
     const neighbour = free ^ size;
     this.#unlink(free, order);
     const moved: number[] = [];
-    for (let granule = neighbour; granule < neighbour + size; ) {
+    for (let granule = neighbour; granule < neighbour + size;) {
       const isFree = this.#freeOrder[granule] !== 0;
       const found = isFree ? this.#freeOrder[granule] - 1 : this.#owners.orderOf(this.#next[granule]);
       if (isFree) this.#unlink(granule, found);

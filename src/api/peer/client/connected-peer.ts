@@ -245,7 +245,7 @@ export class ConnectedPeer implements PeerControl {
 
   async files(sha1: string): Promise<FileStatus[]> {
     const files: FileStatus[] = [];
-    for (let after: number | null = 0; after !== null; ) {
+    for (let after: number | null = 0; after !== null;) {
       const path = `${at(sha1)}/files?after=${after}&limit=${MAX_FILES_PAGE}`;
       const page: FilesView = await this.#json('GET', path, FilesSchema);
       files.push(...page.files);

@@ -26,7 +26,7 @@ export async function show(client: AdmissionClient, wanted: AdmissionList | unde
   if (json) printJson({ event: 'admission', ...summary });
   else for (const comment of comments) printLine(`# ${visibleText(comment)}`);
   if (list === undefined) return;
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const { sha1s, names, next } = await client.ask(`?list=${list}&limit=${MAX_PAGE}${after}`, AdmissionSchema);
     for (const sha1 of sha1s) {
       const name = names[sha1] ?? null;

@@ -69,7 +69,7 @@ function separatedLayout(header: string, separator: string, isDrawn: boolean): L
 /** Splits as RFC 4180 does, and keeps the quotes. Returns undefined if the last cell has no closing quote. */
 function splitQuoted(text: string, separator: string): string[] | undefined {
   const cells: string[] = [];
-  for (let start = 0; start <= text.length; ) {
+  for (let start = 0; start <= text.length;) {
     let at = start;
     while (text[at] === ' ') at++;
     // A doubled quote ends one quoted part and begins the next.

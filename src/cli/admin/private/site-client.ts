@@ -23,7 +23,7 @@ export class SiteClient {
   /** Reads a list to its end. @param path may have a query */
   async *pages<Page extends { next: string | null }>(path: string, schema: z.ZodType<Page>): AsyncGenerator<Page> {
     const first = `${path}${path.includes('?') ? '&' : '?'}limit=${MAX_PAGE}`;
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const page = await this.read(first + after, schema);
       yield page;
       if (page.next === null) return;

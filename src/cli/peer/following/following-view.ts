@@ -54,7 +54,7 @@ export class FollowingView {
     timeoutMs = Number.POSITIVE_INFINITY,
   ): Promise<ContentHandle> {
     const endMs = performance.now() + timeoutMs;
-    for (let told: string | undefined; ; ) {
+    for (let told: string | undefined; ;) {
       try {
         const download = await start();
         if (told !== undefined) this.#news.knowProblem(await this.#peer.status(download.sha1), told);

@@ -164,7 +164,7 @@ type Launched = RunningPeer & { readonly isNew?: true };
 
 async function launchPatiently(launching: Launching): Promise<Launched> {
   const endMs = performance.now() + IN_USE_MS;
-  for (let port: string[] = []; ; ) {
+  for (let port: string[] = []; ;) {
     try {
       return await launch({ ...launching, args: [...launching.args, ...port] });
     } catch (error) {

@@ -58,7 +58,7 @@ export class ProcessCluster {
 /** Prints a line synchronously, so that the parent process can read it even if this process is killed right afterwards. */
 export function printLine(line: string): void {
   const bytes = Buffer.from(`${line}\n`);
-  for (let written = 0; written < bytes.length; ) {
+  for (let written = 0; written < bytes.length;) {
     try {
       written += writeSync(STDOUT, bytes, written);
     } catch (error) {

@@ -46,7 +46,7 @@ export class TestClock {
 
   /** Lets this time pass in small steps. Sockets are read between the steps. */
   async pass(ms: number): Promise<void> {
-    for (const end = performance.now() + ms; performance.now() + STEP_MS <= end; ) {
+    for (const end = performance.now() + ms; performance.now() + STEP_MS <= end;) {
       this.jump(STEP_MS);
       for (const tick of this.#ticks.values()) tick();
       await nextTurn();

@@ -31,7 +31,7 @@ export class TestClock {
 
   at(atMs: number, act: () => void): void {
     let index = 0;
-    for (let end = this.#plans.length; index < end; ) {
+    for (let end = this.#plans.length; index < end;) {
       const middle = (index + end) >>> 1;
       if (this.#plans[middle].atMs > atMs) index = middle + 1;
       else end = middle;

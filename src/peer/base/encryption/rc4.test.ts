@@ -26,7 +26,7 @@ it('RC4 continues the same stream from one call to the next', () => {
   const key = Buffer.from('a key of some length');
   const whole = keyStream(new Rc4(key), MIB);
   const rc4 = new Rc4(key);
-  for (let at = 0; at < whole.length; ) {
+  for (let at = 0; at < whole.length;) {
     const length = Math.min(100_003, whole.length - at);
     const into = new Uint8Array(length);
     rc4.apply(new Uint8Array(length), into);

@@ -211,7 +211,7 @@ export class TlsLink implements PeerLink {
     if (this.#isEncrypting || this.#waiting.length === 0 || socket.destroyed) return;
     const slice: Uint8Array[] = [];
     const finished: (() => void)[] = [];
-    for (let room = SLICE_BYTES; room > 0 && this.#waiting.length > 0; ) {
+    for (let room = SLICE_BYTES; room > 0 && this.#waiting.length > 0;) {
       const { parts, done } = this.#waiting[0];
       const taken = parts[0].subarray(0, room);
       slice.push(taken);

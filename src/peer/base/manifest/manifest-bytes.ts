@@ -57,7 +57,7 @@ export class FieldWriter {
   }
 
   count(value: number): void {
-    for (let rest = value; ; ) {
+    for (let rest = value; ;) {
       const at = this.#take(1);
       const low = rest % 128;
       rest = (rest - low) / 128;

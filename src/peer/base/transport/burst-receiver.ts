@@ -17,7 +17,7 @@ export class BurstReceiver {
   }
 
   add(bytes: Uint8Array, from: number, to: number): void {
-    for (let at = from; at < to && !this.#isClosed(); ) {
+    for (let at = from; at < to && !this.#isClosed();) {
       this.#target ??= this.#events.target?.();
       if (!this.#target) {
         this.#events.chunk(bytes.subarray(at, to));

@@ -175,7 +175,7 @@ export class TcpPeerLink implements PeerLink {
     const fd = descriptorOf(this.socket);
     if (!calls || fd === undefined || !this.#events) return;
     const events = this.#events;
-    for (let bytes = 0; bytes < READ_TURN_BYTES && !this.#paused && !this.#closed && !this.socket.destroyed; ) {
+    for (let bytes = 0; bytes < READ_TURN_BYTES && !this.#paused && !this.#closed && !this.socket.destroyed;) {
       const target = events.target?.();
       // If that closed the link, the descriptor may already belong to another file.
       if (this.socket.destroyed) return;

@@ -59,7 +59,7 @@ export async function listNamed(finder: InstanceFinder, typed: string): Promise<
   const found: ListedContent[] = [];
   const name = typed.length > MAX_CONTENT_NAME_BYTES ? typed.normalize() : typed;
   if (name === '' || name.length > MAX_CONTENT_NAME_BYTES) return found;
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     // A cluster that lacks the name lists the longer ones, or refuses because they are too many.
     const page = await ask(finder, pathOf({ limit: PAGE, name, after }), PAGE_SCHEMA).catch((error: TrackerError) => {
       if (error.code !== 'AMBIGUOUS_NAME') throw error;

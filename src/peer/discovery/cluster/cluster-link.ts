@@ -231,7 +231,7 @@ export class ClusterLink {
 
   async #untilAnswered(transaction: UdpTransaction<Action>, write: Write, tries: number, signal: AbortSignal) {
     const { id: transactionId, answer } = transaction;
-    for (let silent = 0; silent < tries; ) {
+    for (let silent = 0; silent < tries;) {
       if (signal.aborted) throw stopped(signal);
       const master = this.#master;
       if (master === undefined) {

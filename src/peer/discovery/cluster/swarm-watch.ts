@@ -38,7 +38,7 @@ export async function watchSwarms(
 ): Promise<void> {
   const { signal } = scope;
   let { outages } = link;
-  for (let waitMs = WATCH_MS, next = 0; ; ) {
+  for (let waitMs = WATCH_MS, next = 0; ;) {
     await scope.sleep(waitMs);
     waitMs = WATCH_MS;
     const watched = inTurn(contents, next);

@@ -107,7 +107,7 @@ export async function listNearby(
   };
   const fetchList = async (host: string, first: NeighbourMessage) => {
     const { machine = host, port, token } = first;
-    for (let page: NeighbourMessage | undefined = first, after = ''; page; ) {
+    for (let page: NeighbourMessage | undefined = first, after = ''; page;) {
       const contents = page.contents?.filter(({ sha1 }) => sha1 > after) ?? [];
       if (!found.add({ machine, host }, contents)) break;
       if (!page.hasMore) return;

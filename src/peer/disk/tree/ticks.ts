@@ -39,7 +39,7 @@ export class Ticks {
 
 /** The nearest comes first, and the shared folder itself last. */
 export function* foldersAbove(path: string): Generator<string> {
-  for (let rest = path; rest !== ''; ) {
+  for (let rest = path; rest !== '';) {
     rest = parentOf(rest);
     yield rest;
   }

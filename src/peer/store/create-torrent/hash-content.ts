@@ -63,7 +63,7 @@ export async function hashContent(
       const first = next;
       let end = first + 1;
       while (end < first + perBatch && known[end] === 0) end++;
-      for (next = end; known[next] === 1; ) next++;
+      for (next = end; known[next] === 1;) next++;
       allJoined = hashBatch(thread, first, end, allJoined);
       await allJoined;
     }

@@ -18,7 +18,7 @@ export class PieceHasher {
   }
 
   add(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const count = Math.min(bytes.length - at, this.#pieceLength - this.#filled);
       this.#hash.update(count === bytes.length ? bytes : bytes.subarray(at, at + count));
       at += count;
@@ -29,7 +29,7 @@ export class PieceHasher {
 
   addZeros(count: number): void {
     const length = this.#pieceLength;
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const part = Math.min(left, length - this.#filled);
       left -= part;
       if (part === length) this.#hashes.set(hashOfZeros(length), this.#piece++ * PIECE_HASH_BYTES);

@@ -38,7 +38,7 @@ export function readSpan(file: OpenSource, from: number, to: number, sizes: Chun
   // `scratch` has the file's bytes from `base` to `end`. The next chunk begins at `at`.
   let base = from;
   let end = from;
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     if (end < Math.min(limit, at + ahead)) {
       const data = Math.min(file.length, file.endOfHole?.(end) ?? end);
       if (data - end >= ahead && endOfZeros(scratch, at - base, end - base) === end - base) {

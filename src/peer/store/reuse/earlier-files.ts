@@ -139,7 +139,7 @@ export class EarlierFiles {
     visit: Visit,
   ): Generator<number, void> {
     let endsInZeros = false;
-    for (let start = 0; start < file.length; ) {
+    for (let start = 0; start < file.length;) {
       const end = Math.min(window.length, file.length - start);
       if (!this.read(file.offset + start, window.subarray(0, end))) return;
       // A chunk that begins after STEP_BYTES may depend on bytes beyond the window.

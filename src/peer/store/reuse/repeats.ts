@@ -52,7 +52,7 @@ export class Repeats {
   supply(wanted: Stretch, near?: Stretch): SuppliedStretch[] {
     const known = near ? [near, ...this.#of(wanted.chunk)] : this.#of(wanted.chunk);
     const supplies: SuppliedStretch[] = [];
-    for (let from = wanted.from; from < wanted.to; ) {
+    for (let from = wanted.from; from < wanted.to;) {
       const found = known.find((each) => each.from <= from && from < each.to);
       const ends = found ? [found.to] : known.map((each) => each.from).filter((next) => next > from);
       const stretch = { ...wanted, from, to: Math.min(wanted.to, ...ends), offset: wanted.offset + from - wanted.from };

@@ -120,7 +120,7 @@ export class LiveFiles {
 
 /** @returns false if the file is too short */
 export function readAll(fd: number, offset: number, into: Uint8Array): boolean {
-  for (let at = 0; at < into.length; ) {
+  for (let at = 0; at < into.length;) {
     const count = readSync(fd, into, at, into.length - at, offset + at);
     if (count === 0) return false;
     at += count;

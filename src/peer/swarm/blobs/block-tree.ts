@@ -40,7 +40,7 @@ export class BlobError extends CodedError<'BAD_BLOB'> {
 /** @param model the blocks of a similar blob, which need not be cut and hashed again. It never changes the result */
 export async function buildTree(blob: Uint8Array, clock: Clock, model: KnownBlocks = []): Promise<BlockTree> {
   const levels = [blob];
-  for (let level = blob; level.length > TOP_BYTES; ) {
+  for (let level = blob; level.length > TOP_BYTES;) {
     level = await listBlocks(level, model.at(levels.length - 1), clock);
     levels.push(level);
   }
@@ -103,7 +103,7 @@ async function listBlocks(level: Uint8Array, model: KnownLevel | undefined, cloc
   let next = 0;
   /** The part of a step that is used up. */
   let work = 0;
-  for (let start = 0; start < level.length; ) {
+  for (let start = 0; start < level.length;) {
     const same = model && next >= 0 ? model.countLeading(level.subarray(start), next, COPIED_PER_STEP) : 0;
     if (model && same > 0) {
       list.set(model.entries(next, next + same), at);

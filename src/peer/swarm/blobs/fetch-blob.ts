@@ -114,7 +114,7 @@ function* inParts(missing: readonly ByteRange[]): Generator<ByteRange[]> {
   let ranges: ByteRange[] = [];
   let room = PART_BYTES;
   for (const range of missing) {
-    for (let { offset } = range, end = offset + range.length; offset < end; ) {
+    for (let { offset } = range, end = offset + range.length; offset < end;) {
       const length = Math.min(room, end - offset);
       ranges.push({ offset, length });
       offset += length;

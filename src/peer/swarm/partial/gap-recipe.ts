@@ -18,7 +18,7 @@ export function gapRecipe(
   let index = 0;
   for (const gap of gaps) {
     const end = gap.begin + gap.length;
-    for (let at = gap.begin; at < end; ) {
+    for (let at = gap.begin; at < end;) {
       while (index < local.parts.length && endOf(local.parts[index]) <= at) index++;
       const part = local.parts[index];
       if (!part || part.begin > at) return undefined;

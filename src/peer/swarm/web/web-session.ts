@@ -309,7 +309,7 @@ export class WebSession implements BlockSource, ReaderOwner {
     const spans = fileSpans(files, this.#offsetOf(blocks[0]), this.#offsetOf(last) + last.length);
     for (const { file, offset, length } of spans) {
       fetch.file = file;
-      for (let at = offset; at < offset + length; ) {
+      for (let at = offset; at < offset + length;) {
         // This also keeps the planner from being called while it is sending requests.
         do await this.#braked?.promise;
         while (this.#braked);

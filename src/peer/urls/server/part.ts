@@ -104,7 +104,7 @@ export class Part {
   }
 
   async append(bytes: Uint8Array): Promise<void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       at += (await this.#file!.write(bytes, at, bytes.length - at, this.#bytes + at)).bytesWritten;
     }
     this.#hashes.add(bytes);

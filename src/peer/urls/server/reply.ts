@@ -98,7 +98,7 @@ export class Reply {
   /** Returns at least this many bytes, unless the reply ends first. `read` returns them again. */
   async peek(count: number): Promise<Buffer> {
     const chunks: Uint8Array[] = [];
-    for (let bytes = 0; bytes < count; ) {
+    for (let bytes = 0; bytes < count;) {
       const chunk = await this.read();
       if (!chunk) break;
       chunks.push(chunk);

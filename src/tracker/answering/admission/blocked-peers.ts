@@ -16,7 +16,7 @@ export async function removeBlockedPeers(
   // These may have announces that were admitted before the block.
   await groups.settled();
   const writer = new BatchWriter(MAX_BATCH_BYTES);
-  for (let swarm = 0; ; ) {
+  for (let swarm = 0; ;) {
     swarm = await inSlices(writeRemovals(state, writer, swarm));
     const isComplete = writer.hasRoom;
     const index = await mastership.propose(writer);

@@ -59,7 +59,7 @@ export class Departures {
     const content = sha1 === undefined ? undefined : textOfHex(sha1);
     const client = peerId === undefined ? undefined : clientDigest(textOfHex(peerId));
     const leaving = this.#clients.select(user, content, client, contents);
-    for (let at = 0; at < leaving.length; ) {
+    for (let at = 0; at < leaving.length;) {
       while (at < leaving.length && this.write(leaving[at])) at++;
       await new Promise<void>((resolve, reject) => {
         this.#groups.whenSettled((error) => (error ? reject(error) : resolve()));

@@ -29,7 +29,7 @@ answerCalls<DumpCalls>({
 
 function* pagesOf(db: DatabaseSync): Generator<DumpRow[]> {
   const next = db.prepare(`${selectContents('> ?')} LIMIT ${CONTENTS_AT_ONCE}`);
-  for (let after = ''; ; ) {
+  for (let after = ''; ;) {
     const rows = next.all(after) as unknown as DumpRow[];
     if (rows.length === 0) return;
     yield rows;

@@ -9,7 +9,7 @@ import { loadUsers } from './load-users.ts';
  * @throws {StorageError} if the tables cannot be read
  */
 export function loadState(path: string, state: TrackerState): bigint {
-  for (const pages = loadPages(path, state); ; ) {
+  for (const pages = loadPages(path, state); ;) {
     const page = pages.next();
     if (page.done) return page.value;
   }

@@ -51,7 +51,7 @@ function* loadClients(
   );
   page.setReturnArrays(true);
   const last = { content: 0, user: 0, infoHash: '' };
-  for (let rows = PAGE_ROWS; rows === PAGE_ROWS; ) {
+  for (let rows = PAGE_ROWS; rows === PAGE_ROWS;) {
     const [count, ...columns] = page.get(last.content, last.user) as unknown as [number, ...(Uint8Array | null)[]];
     const [contents, userNumbers, baselines] = columns.map((column) => new JoinedColumn(column));
     rows = count;

@@ -35,7 +35,7 @@ function stage(t: TestContext, names: readonly string[]) {
   });
   const find = (name: string, limit = 2) => {
     const found: number[] = [];
-    for (let after: string | null = ''; after !== null; ) {
+    for (let after: string | null = ''; after !== null;) {
       const page = reader.contents({ name, after, limit });
       found.push(...page.contents.map(({ sha1 }) => Number(sha1)));
       after = page.next;

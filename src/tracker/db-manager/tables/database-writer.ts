@@ -88,7 +88,7 @@ export class DatabaseWriter {
    * @throws {BatchError} if a newer program wrote the batch
    */
   apply(batches: readonly Uint8Array[]): number | undefined {
-    for (const steps = this.applyInSteps(batches); ; ) {
+    for (const steps = this.applyInSteps(batches); ;) {
       const step = steps.next();
       if (step.done) return step.value;
     }
@@ -109,7 +109,7 @@ export class DatabaseWriter {
     });
     for (let number = 0; number < batches.length; number++) {
       const batch = batches[number];
-      for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
+      for (let at = BATCH_HEADER_BYTES; at < batch.length;) {
         const length = operationLength(batch, at);
         if (batch[at] === OP_DRAFT) yield* this.#admission.addPart(draftPartAt(batch, at));
         else this.#add(batch, number, at);

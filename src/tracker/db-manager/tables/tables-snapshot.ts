@@ -50,7 +50,7 @@ function copyBytes(from: number, to: string): void {
   const buffer = Buffer.allocUnsafe(COPY_BYTES);
   const target = openSync(to, 'w', PRIVATE_FILE);
   try {
-    for (let position = 0; ; ) {
+    for (let position = 0; ;) {
       const length = readSync(from, buffer, 0, buffer.length, position);
       if (length === 0) break;
       writeFileSync(target, buffer.subarray(0, length));

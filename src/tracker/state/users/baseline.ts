@@ -146,7 +146,7 @@ export function packBaselines(baselines: readonly Baseline[]): Uint8Array {
 export function unpackBaselines(bytes: Uint8Array): Baseline[] {
   scratch.set(bytes);
   const baselines: Baseline[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const baseline = new Baseline();
     at = unpack(baseline, at);
     baselines.push(baseline);

@@ -40,7 +40,7 @@ export class HandshakeQueue {
   /** Call this once in each turn. */
   beginSome(): void {
     const tooOld = performance.now() - LONGEST_WAIT_MS;
-    for (let begun = 0; begun < HANDSHAKES_PER_TURN && this.#waiting.size > 0; ) {
+    for (let begun = 0; begun < HANDSHAKES_PER_TURN && this.#waiting.size > 0;) {
       const { arrival, at } = this.#waiting.take()!;
       if (at < tooOld) {
         this.#handlers.refuse(arrival);

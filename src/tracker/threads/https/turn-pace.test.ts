@@ -9,7 +9,7 @@ function run(gapMs: number, costMs: number) {
   const pace = new TurnPace();
   const rests: number[] = [];
   let now = 0;
-  for (let served = 0; served < CONNECTIONS; ) {
+  for (let served = 0; served < CONNECTIONS;) {
     now = Math.max(now, served * gapMs);
     const arrived = Math.min(CONNECTIONS, Math.floor(now / gapMs) + 1);
     for (; served < arrived; served++) {

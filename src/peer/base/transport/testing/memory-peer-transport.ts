@@ -159,7 +159,7 @@ class MemoryPeerLink implements PeerLink {
     this.#outgoing.shift();
     // Copy the bytes, so that tests catch a receiver that keeps memory it does not own.
     const bytes = new Uint8Array(parcel.bytes);
-    for (let at = 0; at < bytes.length && !other.#closed; ) at += other.#take(bytes.subarray(at), other.#events);
+    for (let at = 0; at < bytes.length && !other.#closed;) at += other.#take(bytes.subarray(at), other.#events);
     bytes.fill(0xee);
     this.#unsent -= parcel.bytes.length;
     parcel.done?.();

@@ -77,7 +77,7 @@ export class TestPlace {
       const doubtful = Bitfield.fromWire(opened.doubtful, info.pieceCount);
       const spared = new Set(this.style.onEdit === 'keep' ? locked.userModified().pieces : []);
       this.work = { hashed: doubtful.count, fetched: 0 };
-      for (let pieces = [...Bitfield.full(info.pieceCount)].filter((piece) => !have.has(piece)); ; ) {
+      for (let pieces = [...Bitfield.full(info.pieceCount)].filter((piece) => !have.has(piece)); ;) {
         for (const piece of pieces) {
           if (doubtful.has(piece) && locked.check(piece)) continue;
           if (spared.delete(piece)) continue;

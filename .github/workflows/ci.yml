@@ -17,8 +17,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      # .ci/run installs packages of Debian 12. Node 20 is the oldest release that the README allows.
-      image: node:20-bookworm
+      # .ci/run installs packages of Debian 12.
+      image: node:26-bookworm
       # The system tests create network namespaces and mounts, and need an init that reaps orphaned processes.
       options: --privileged --init
     steps:
@@ -46,7 +46,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: npm run build:program
       # `npm run test:portable` would use the checkout's own Node instead of the one above.

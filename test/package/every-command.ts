@@ -21,8 +21,6 @@ export interface Installation {
   readonly env?: NodeJS.ProcessEnv;
   /** A folder that the program can reach under the same path as the test. */
   readonly folder: string;
-  /** The messages that an instance must log. By default there are none. */
-  readonly warnings?: readonly string[];
 }
 
 /** Runs the commands that need each part of a package: the launcher, the threads, native code and the pages. */
@@ -142,7 +140,7 @@ async function stopUp({ installation }: User, up: SwarmkeeperInstance): Promise<
   const { code, stderr } = await up.stop();
   assert.equal(code, 0, stderr);
   const logged = (stderr.match(/.+/g) ?? []).map((line) => (line.startsWith('{') ? JSON.parse(line).msg : line));
-  assert.deepEqual(logged, installation.warnings ?? []);
+  assert.deepEqual(logged, []);
 }
 
 async function transferFile(user: User): Promise<void> {

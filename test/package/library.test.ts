@@ -75,7 +75,7 @@ test('importing with too old a Node says so, before anything else fails', async 
     delete process.getBuiltinModule;
     await import('swarmkeeper').catch(({ code, message }) => console.log(code, message));`;
   const args = ['-C', project.path, ...node('--input-type=module', '--eval', program)];
-  assert.match(await outputOf(new RunningProcess('env', args)), /^OLD_NODE .* needs Node 24 or later, .* Node 18\.19/);
+  assert.match(await outputOf(new RunningProcess('env', args)), /^OLD_NODE .* needs Node 26 or later, .* Node 18\.19/);
 });
 
 test('a test starts a tracker and moves a file between two peers', async () => {

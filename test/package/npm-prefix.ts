@@ -22,7 +22,7 @@ export async function npmPrefix(nodeFolder?: string) {
     program: join(prefix, 'bin/swarmkeeper'),
     root: join(prefix, 'lib/node_modules/swarmkeeper'),
     hasOldNode:
-      Number.parseInt(execFileSync('node', ['-p', 'process.versions.node'], { env, encoding: 'utf8' }), 10) < 24,
+      Number.parseInt(execFileSync('node', ['-p', 'process.versions.node'], { env, encoding: 'utf8' }), 10) < 26,
     install: (...args: string[]) => npm(['install', '--global', '--prefix', prefix, ...args], folder, env),
     /** Runs a line as the user would type it. */
     type: (line: string, cwd: string) =>

@@ -55,9 +55,7 @@ export async function startApi(tracker: Tracker, options: ApiOptions): Promise<A
   const routes = new LazyApp(loadRoutes, logger, isStopAnnounce);
   const server = createHttpServer().on('request', routes.answer);
   server.maxHeadersCount = LIMITS.headerCount;
-  if (!passWebSockets(server, tracker, early.proxies)) {
-    logger.warn(`browsers cannot announce with Node ${process.version}; use 24.9 or later`);
-  }
+  passWebSockets(server, tracker, early.proxies);
   const tls = certificate && new TlsHandshakes(certificate.certificate, { counts: handshakes });
   certificate?.follow((next) => {
     tls?.use(next);

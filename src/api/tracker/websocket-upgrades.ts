@@ -10,16 +10,17 @@ const PATHS = /^\/(?:announce(?:\.php|\/)?)?(?:\?|$)/;
 
 /**
  * Passes requests for a WebSocket to the tracker. Such a connection leaves the HTTP server, so it can never reach the API.
- * @returns false if Node is older than 24.9. It would pass on other upgrades too, such as the announces of Java clients, which offer h2c
+ * Other upgrades stay ordinary requests, such as the announces of Java clients, which offer h2c.
  */
-export function passWebSockets(server: Server, tracker: Tracker, proxies: TrustedProxies): boolean {
-  if (!('shouldUpgradeCallback' in server)) return false;
+export function passWebSockets(server: Server, tracker: Tracker, proxies: TrustedProxies): void {
   // Node never ends the replies that still wait for a connection when it is upgraded. They would keep their places in every limit.
   const lastReplies = new WeakMap<Socket, ServerResponse>();
   server.on('request', ({ socket }, response) => lastReplies.set(socket, response));
   const isIdle = (socket: Socket) => lastReplies.get(socket)?.writableFinished ?? true;
-  server.shouldUpgradeCallback = ({ method, url = '', headers, socket }: IncomingMessage) =>
+  const shouldUpgradeCallback = ({ method, url = '', headers, socket }: IncomingMessage) =>
     method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket' && PATHS.test(url) && isIdle(socket);
+  // Node's types know this only as an option of `createServer`.
+  Object.assign(server, { shouldUpgradeCallback });
   server.on('upgrade', (request, duplex, head) => {
     const socket = duplex as Socket;
     lastReplies.delete(request.socket);
@@ -28,5 +29,4 @@ export function passWebSockets(server: Server, tracker: Tracker, proxies: Truste
     const client = proxies.announcerOf(sender, request.headers, request.httpVersion);
     tracker.acceptWebSocket({ request, socket, head, client });
   });
-  return true;
 }

@@ -149,8 +149,7 @@ export class LogStore {
     }
     this.#begin = db.prepare('BEGIN IMMEDIATE');
     this.#commit = db.prepare('COMMIT');
-    // Node 24.0 can bind an empty array as NULL.
-    this.#insert = db.prepare("INSERT INTO ENTRY (idx, term, kind, crc, batch) VALUES (?, ?, ?, ?, ifnull(?, x''))");
+    this.#insert = db.prepare('INSERT INTO ENTRY (idx, term, kind, crc, batch) VALUES (?, ?, ?, ?, ?)');
     this.#packed = new PackedReader(db);
     this.#trim = db.prepare('DELETE FROM ENTRY WHERE idx <= ?');
     this.#truncate = db.prepare('DELETE FROM ENTRY WHERE idx >= ?');

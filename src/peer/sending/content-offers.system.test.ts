@@ -30,10 +30,7 @@ test('a machine that `send` names beside its label answers for both', async (t) 
   await waitFor('only complete machines', () => rows().join() === 'pc-7 done,pc-8 done');
 });
 
-test('a machine that receives nothing is noticed, also with the Map of Node 24', async (t) => {
-  const newer = Object.getOwnPropertyDescriptor(Map.prototype, 'getOrInsert');
-  Reflect.deleteProperty(Map.prototype, 'getOrInsert');
-  t.after(() => newer && Object.defineProperty(Map.prototype, 'getOrInsert', newer));
+test('a machine that receives nothing is noticed', async (t) => {
   const scope = Scope.root();
   const network = new Network({ scope, group: testNetwork().group, interfaces: [HOST] });
   t.after(() => network.close());

@@ -2,8 +2,7 @@ import { unlinkSync } from 'node:fs';
 import { codeOf } from '../coded-error.ts';
 
 /**
- * Deletes a file or a link, if it exists. Use it in place of `rmSync`, which in early releases of Node 24 looks at the
- * target of a link: it refuses a link to a folder, and silently keeps one that leads nowhere.
+ * Deletes a file or a link, if it exists.
  * @throws the system's error
  */
 export function removeFile(path: string | Buffer): void {

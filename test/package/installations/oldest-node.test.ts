@@ -23,8 +23,7 @@ test(`the package under Node ${OLDEST}`, { timeout: 450_000 }, async (t) => {
   assert.ok(!existsSync(join(prefix.root, 'runtime')), 'it has fetched another Node');
   assert.equal(execFileSync('node', ['--version'], { env: prefix.env, encoding: 'utf8' }), `v${OLDEST}\n`);
 
-  const warnings = [`browsers cannot announce with Node v${OLDEST}; use 24.9 or later`];
-  await t.test('runs every command', () => runEveryCommand({ ...prefix, warnings }));
+  await t.test('runs every command', () => runEveryCommand(prefix));
   await t.test('follows a folder with --atomic, and removes it', (t) => followAndRemove(t, prefix));
 });
 

@@ -1,5 +1,4 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
-import { prepareNumbered } from './numbered-parameters.ts';
 
 /** A statement that returns integers as bigints. */
 export interface Statement extends Omit<StatementSync, 'run'> {
@@ -11,7 +10,7 @@ export interface Statement extends Omit<StatementSync, 'run'> {
  * ID of the connection, and the ID of an IPv6 peer does not fit into a number.
  */
 export function prepareWithBigInts(db: DatabaseSync, sql: string): Statement {
-  const statement = prepareNumbered(db, sql);
+  const statement = db.prepare(sql);
   statement.setReadBigInts(true);
   return statement as unknown as Statement;
 }

@@ -8,7 +8,6 @@ import type {
   SiteContent,
   UserSummary,
 } from '../../base/user-records.ts';
-import { prepareNumbered } from '../sql/numbered-parameters.ts';
 import { cursorAt, positionOf } from './feed-cursor.ts';
 import { type PairRow, presenceOf } from './presence-rows.ts';
 import {
@@ -205,7 +204,7 @@ export class PrivateReader {
 
   #summaries(rows: readonly Record<string, unknown>[]): UserSummary[] {
     if (rows.length === 0) return [];
-    const sums = prepareNumbered(this.#db, `SELECT ${SUMS} FROM TOTALS WHERE ${OF_USER}`);
+    const sums = this.#db.prepare(`SELECT ${SUMS} FROM TOTALS WHERE ${OF_USER}`);
     return rows.map((row) => {
       const { keyHash, ...user } = userOf(row);
       return { ...user, hasPasskey: keyHash !== null, ...sums.get(row.number as number) } as UserSummary;
@@ -214,7 +213,8 @@ export class PrivateReader {
 
   #all<Row>(sql: string, ...values: (string | number)[]): Row[] {
     if (!hasPrivateTables(this.#db)) return [];
-    return prepareNumbered(this.#db, sql)
+    return this.#db
+      .prepare(sql)
       .all(...values)
       .map((row) => ({ ...row }) as Row);
   }

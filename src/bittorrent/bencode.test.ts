@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   BencodeDictionary,
   BencodeError,
@@ -67,8 +67,8 @@ const { input } = fc.letrec<{ input: BencodeInput }>((tie) => ({
   ),
 }));
 
-test('values survive encoding and decoding, and the encoding is canonical', () => {
-  fc.assert(
+test('values survive encoding and decoding, and the encoding is canonical', async () => {
+  await fc.assert(
     fc.property(input, (value) => {
       const bytes = encode(value);
       const decoded = decode(bytes);
@@ -79,7 +79,7 @@ test('values survive encoding and decoding, and the encoding is canonical', () =
   );
 });
 
-test('any bytes either decode and encode back to the same bytes, or throw a BencodeError', () => {
+test('any bytes either decode and encode back to the same bytes, or throw a BencodeError', async () => {
   const token = fc.oneof(
     fc.constantFrom('i', 'l', 'd', 'e', '0:', '1:a', '1:b', 'i0e', 'i-1e', 'le', 'de', 'd1:a', '-', '0', '3', ':'),
     fc.uint8Array({ maxLength: 3 }).map(textOf),
@@ -91,7 +91,7 @@ test('any bytes either decode and encode back to the same bytes, or throw a Benc
     bytes[at % bytes.length] = byte;
     return bytes;
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(noise, damaged, fc.uint8Array()), (bytes) => {
       let value: BencodeValue;
       try {
@@ -198,8 +198,8 @@ test('never overflows the call stack, whatever depth is allowed', () => {
   assert.equal(end, 2 * depth);
 });
 
-test('span returns the original bytes of a value, over which the info-hash is computed', () => {
-  fc.assert(
+test('span returns the original bytes of a value, over which the info-hash is computed', async () => {
+  await fc.assert(
     fc.property(fc.dictionary(key, input), (dictionary) => {
       const decoded = decodeDictionary(encode(dictionary));
       assert.equal(decoded.size, Object.keys(dictionary).length);
@@ -235,11 +235,11 @@ test('decodeDictionary refuses any other value', () => {
   assert.throws(() => decodeDictionary(bytesOf('le')), { code: 'NOT_A_DICTIONARY' });
 });
 
-test('with anyOrder, unsorted keys give the same dictionary with the same spans', () => {
+test('with anyOrder, unsorted keys give the same dictionary with the same spans', async () => {
   const shuffled = fc
     .uniqueArray(fc.tuple(key, input), { maxLength: 8, selector: ([name]) => name })
     .chain((entries) => fc.tuple(fc.constant(entries), fc.shuffledSubarray(entries, { minLength: entries.length })));
-  fc.assert(
+  await fc.assert(
     fc.property(shuffled, ([entries, mixed]) => {
       const parts = mixed.map(([name, value]) => `${name.length}:${name}${textOf(encode(value))}`);
       const written = bytesOf(`d${parts.join('')}e`);

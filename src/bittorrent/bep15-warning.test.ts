@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseReply, writeAnnounceReplyHeader, writeWarning } from './bep15.ts';
 
-test('a warning of any length follows the peers in whole entries, and is read back', () => {
+test('a warning of any length follows the peers in whole entries, and is read back', async () => {
   const text = fc.string({ unit: 'grapheme', maxLength: 40 }).filter((each) => !each.includes('\0'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(4 as const, 6 as const), fc.nat(5), text, (family, peers, warning) => {
       // What an earlier reply left in the slot must not show.
       const bytes = new Uint8Array(4_096).fill(7);

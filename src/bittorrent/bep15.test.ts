@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type AddressFamily, formatIpv4, formatIpv6 } from '../net/address.ts';
 import * as bep15 from './bep15.ts';
 import { readUrlData } from './bep41.ts';
@@ -57,8 +57,8 @@ test('a connect request is the 16 bytes of BEP 15', () => {
   );
 });
 
-test('an announce request has every field at its offset and is classified as an announce', () => {
-  fc.assert(
+test('an announce request has every field at its offset and is classified as an announce', async () => {
+  await fc.assert(
     fc.property(announceRequest, offset, (request, at) => {
       const bytes = bep15.encodeAnnounceRequest(request);
       const view = viewOf(bytes);
@@ -102,8 +102,8 @@ test('an announce without options has 98 bytes; longer ones are valid, shorter o
   assert.equal(classify(plain.subarray(0, 97)), bep15.REQUEST_MALFORMED);
 });
 
-test('we send 1 to 74 info-hashes in a scrape, and accept any number from 1', () => {
-  fc.assert(
+test('we send 1 to 74 info-hashes in a scrape, and accept any number from 1', async () => {
+  await fc.assert(
     fc.property(fc.array(bytes20, { maxLength: 80 }), u64, u32, (infoHashes, connectionId, transactionId) => {
       const encode = () => bep15.encodeScrapeRequest({ connectionId, transactionId, infoHashes });
       if (infoHashes.length < 1 || infoHashes.length > bep15.MAX_SCRAPE_HASHES) {
@@ -138,8 +138,8 @@ test('a connect needs the protocol ID; other bytes behind it are tolerated', () 
   }
 });
 
-test('any datagram is classified without an exception, and only by its own bytes', () => {
-  fc.assert(
+test('any datagram is classified without an exception, and only by its own bytes', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(4), offset, (bytes, action, at) => {
       if (bytes.length >= 16) viewOf(bytes).setUint32(bep15.REQUEST_ACTION, action);
       const kind = classify(bytes, at);
@@ -150,8 +150,8 @@ test('any datagram is classified without an exception, and only by its own bytes
   );
 });
 
-test('the client reads a connect reply of the server, which has exactly 16 bytes', () => {
-  fc.assert(
+test('the client reads a connect reply of the server, which has exactly 16 bytes', async () => {
+  await fc.assert(
     fc.property(u32, u64, offset, (transactionId, connectionId, at) => {
       const [high, low] = [Number(connectionId >> 32n), Number(connectionId & 0xffffffffn)];
       const reply = written(at, (view, start) => bep15.writeConnectReply(view, start, transactionId, high, low));
@@ -161,14 +161,14 @@ test('the client reads a connect reply of the server, which has exactly 16 bytes
   );
 });
 
-test('the client reads announce replies of the server with IPv4 and IPv6 peers', () => {
+test('the client reads announce replies of the server with IPv4 and IPv6 peers', async () => {
   const peersOf = (bytes: number) =>
     fc.array(fc.tuple(fc.uint8Array({ minLength: bytes, maxLength: bytes }), u16), { maxLength: 50 });
   const reply = fc.oneof(
     fc.tuple(fc.constant<AddressFamily>(4), peersOf(4)),
     fc.tuple(fc.constant<AddressFamily>(6), peersOf(16)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       reply,
       u32,
@@ -197,9 +197,9 @@ test('the client reads announce replies of the server with IPv4 and IPv6 peers',
   );
 });
 
-test('the client reads scrape replies of the server', () => {
+test('the client reads scrape replies of the server', async () => {
   const entry = fc.record({ seeders: u32, completed: u32, leechers: u32 });
-  fc.assert(
+  await fc.assert(
     fc.property(u32, fc.array(entry, { maxLength: 74 }), offset, (transactionId, entries, at) => {
       const bytes = written(at, (view, start) => {
         let length = bep15.writeScrapeReplyHeader(view, start, transactionId);
@@ -214,8 +214,8 @@ test('the client reads scrape replies of the server', () => {
   );
 });
 
-test('the client reads error replies of the server', () => {
-  fc.assert(
+test('the client reads error replies of the server', async () => {
+  await fc.assert(
     fc.property(u32, fc.string({ unit: 'grapheme', maxLength: 100 }), offset, (transactionId, message, at) => {
       fc.pre(!message.startsWith('\ufeff'));
       const bytes = written(at, (view, start) =>
@@ -243,12 +243,12 @@ test('the client ignores bytes after the last whole field or entry of a reply', 
   }
 });
 
-test('any bytes are either a reply or a UdpTrackerError', () => {
+test('any bytes are either a reply or a UdpTrackerError', async () => {
   const reply = fc.tuple(fc.nat(4), fc.uint8Array({ maxLength: 120 })).map(([action, bytes]) => {
     if (bytes.length >= 4) viewOf(bytes).setUint32(0, action);
     return bytes;
   });
-  fc.assert(
+  await fc.assert(
     fc.property(reply, fc.constantFrom<AddressFamily>(4, 6), (bytes, family) => {
       try {
         bep15.parseReply(bytes, family);

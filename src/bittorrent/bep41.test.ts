@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeUrlData, MAX_URL_DATA_BYTES, OPTION_NOP, readUrlData, UrlDataError } from './bep41.ts';
 
 const latin1 = fc.string({
@@ -22,8 +22,8 @@ function read(...parts: (number | string | Uint8Array)[]): string | undefined {
   return readUrlData(bytes, 0, bytes.length);
 }
 
-test('URL data of any length survives encoding and decoding', () => {
-  fc.assert(
+test('URL data of any length survives encoding and decoding', async () => {
+  await fc.assert(
     fc.property(latin1, fc.nat(98), fc.uint8Array({ maxLength: 4 }), (urlData, offset, behind) => {
       const options = encodeUrlData(urlData);
       const bytes = bytesOf(new Uint8Array(offset), options, behind);
@@ -66,8 +66,8 @@ test('URL data above the limit is ignored when reading and refused when writing'
   assert.throws(() => encodeUrlData('/ann\u0161'), UrlDataError);
 });
 
-test('never throws for any bytes, and never returns more than they contain', () => {
-  fc.assert(
+test('never throws for any bytes, and never returns more than they contain', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       const urlData = readUrlData(bytes, 0, bytes.length);
       assert.ok(urlData === undefined || urlData.length <= bytes.length - 2);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatIpv4, formatIpv6 } from '../net/address.ts';
 import {
   CompactPeersError,
@@ -24,12 +24,12 @@ test('compact IPv4 peers are 6 bytes in network order', () => {
   assert.deepEqual(readCompactPeers(bytes, 4), [{ host: '192.0.2.7', port: 6881 }]);
 });
 
-test('peers of both families survive writing and reading', () => {
+test('peers of both families survive writing and reading', async () => {
   for (const [family, ip, stride] of [
     [4, ipv4Bytes, IPV4_PEER_BYTES],
     [6, ipv6Bytes, IPV6_PEER_BYTES],
   ] as const) {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(ip, port), { maxLength: 20 }), (peers) => {
         const bytes = new Uint8Array(peers.length * stride);
         let end = 0;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeUrlData, readUrlData } from './bep41.ts';
 import { type ContentQuery, formatContentQuery, MAX_CONTENT_NAME_BYTES, parseContentQuery } from './content-query.ts';
 import { PUBLICATION_BYTES } from './publication.ts';
@@ -11,8 +11,8 @@ const validName = fc
 const publication = fc.uint8Array({ minLength: PUBLICATION_BYTES, maxLength: PUBLICATION_BYTES });
 const content = fc.record({ name: validName, size: fc.maxSafeNat(), publication }, { requiredKeys: [] });
 
-test('name, size and publication survive formatting and parsing', () => {
-  fc.assert(
+test('name, size and publication survive formatting and parsing', async () => {
+  await fc.assert(
     fc.property(content, (expected) => {
       const options = encodeUrlData(`/announce${formatContentQuery(expected)}`);
       const urlData = readUrlData(options, 0, options.length)!;
@@ -50,13 +50,13 @@ test('ignores a publication of another length', () => {
   }
 });
 
-test('never throws, whatever the text', () => {
+test('never throws, whatever the text', async () => {
   const text = fc
     .array(
       fc.oneof(fc.constantFrom('?', '&', '=', 'name=', 'size=', '%', '%41', '%c3', '9'), fc.string({ unit: 'binary' })),
     )
     .map((parts) => parts.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(text, (urlData) => {
       const { name, size } = parseContentQuery(urlData);
       assert.ok(name === undefined || (name.length > 0 && !/\p{Cc}/u.test(name)));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encode } from './bencode.ts';
 import {
   ExtensionProtocolError,
@@ -24,8 +24,8 @@ const malformed = (error: unknown) => error instanceof ExtensionProtocolError;
 const text = (value: string) => new TextEncoder().encode(value);
 
 /** Every reader gives a value or its own error. */
-function survives(read: (payload: Uint8Array) => unknown, good: Uint8Array): void {
-  fc.assert(
+async function survives(read: (payload: Uint8Array) => unknown, good: Uint8Array): Promise<void> {
+  await fc.assert(
     fc.property(fc.nat(good.length - 1), fc.nat(255), fc.nat(good.length), (at, byte, end) => {
       const bytes = good.slice(0, end);
       bytes[at] = byte;
@@ -87,11 +87,11 @@ describe('The extended handshake', () => {
     assert.deepEqual(encodeExtendedHandshake({ extensions: new Map(), yourHost: 'a.name' }), encode({ m: {} }));
   });
 
-  it('is read or gives an error, whatever the bytes', () => {
+  it('is read or gives an error, whatever the bytes', async () => {
     assert.throws(() => parseExtendedHandshake(text('le')), malformed);
     assert.throws(() => parseExtendedHandshake(text('d1:a')), malformed);
     assert.throws(() => parseExtendedHandshake(text(`${'l'.repeat(1000)}${'e'.repeat(1000)}`)), malformed);
-    survives(
+    await survives(
       parseExtendedHandshake,
       encodeExtendedHandshake({ extensions: new Map([['ut_pex', 2]]), client: 'x', port: 1 }),
     );
@@ -99,8 +99,8 @@ describe('The extended handshake', () => {
 });
 
 describe('Metadata from peers', () => {
-  it('is sent in pieces of 16 KiB', () => {
-    fc.assert(
+  it('is sent in pieces of 16 KiB', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: MAX_METADATA_BYTES }), (totalBytes) => {
         const count = metadataPieceCount(totalBytes);
         let sum = 0;
@@ -123,7 +123,7 @@ describe('Metadata from peers', () => {
     assert.equal(parseMetadataMessage(encode({ msg_type: 7 })), undefined);
   });
 
-  it('is refused if its length is wrong or above the limit', () => {
+  it('is refused if its length is wrong or above the limit', async () => {
     const data = (piece: number, totalBytes: number, bytes: number) =>
       encodeMetadataMessage({ type: 'data', piece, totalBytes, data: new Uint8Array(bytes) });
     assert.throws(() => parseMetadataMessage(data(0, 100, 99)), malformed);
@@ -132,7 +132,7 @@ describe('Metadata from peers', () => {
     assert.throws(() => parseMetadataMessage(data(0, 2 ** 31, METADATA_PIECE_BYTES)), malformed);
     assert.throws(() => parseMetadataMessage(encode({ msg_type: 0, piece: -1 })), malformed);
     assert.throws(() => parseMetadataMessage(encode({ msg_type: 0, piece: 10 ** 6 })), malformed);
-    survives(parseMetadataMessage, data(0, 20, 20));
+    await survives(parseMetadataMessage, data(0, 20, 20));
   });
 });
 
@@ -161,9 +161,9 @@ describe('Peer exchange', () => {
     assert.equal(parsePeerExchange(encode({ added: new Uint8Array(6000).fill(1) })).added.length, MAX_EXCHANGED_PEERS);
   });
 
-  it('skips invalid peers', () => {
+  it('skips invalid peers', async () => {
     assert.deepEqual(parsePeerExchange(encode({ added: new Uint8Array(7), dropped: 5 })), { added: [], dropped: [] });
     assert.deepEqual(parsePeerExchange(encode({ added: new Uint8Array(6) })).added, []);
-    survives(parsePeerExchange, encodePeerExchange({ added: [{ host: '::1', port: 1, ...flags }], dropped: [] }));
+    await survives(parsePeerExchange, encodePeerExchange({ added: [{ host: '::1', port: 1, ...flags }], dropped: [] }));
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatContentQuery, MAX_CONTENT_NAME_BYTES } from './content-query.ts';
 import {
   type AnnounceQuery,
@@ -83,7 +83,7 @@ test('understands the announces of known clients', () => {
   );
 });
 
-test('reads every field in any order, among unknown keys', () => {
+test('reads every field in any order, among unknown keys', async () => {
   const id = fc.uint8Array({ minLength: 20, maxLength: 20 });
   const text = fc.string({ unit: fc.nat(0xff).map((code) => String.fromCharCode(code)), maxLength: 60 });
   const latin1 = (value: string) => percentEncode(Uint8Array.from(value, (character) => character.charCodeAt(0)));
@@ -108,49 +108,54 @@ test('reads every field in any order, among unknown keys', () => {
     name,
     size: fc.maxSafeNat(),
   });
-  fc.assert(
-    fc.property(fields, fc.array(fc.nat(20), { maxLength: 6 }), fc.infiniteStream(fc.nat()), (f, junk, order) => {
-      const query = [
-        `info_hash=${percentEncode(f.info_hash)}`,
-        `peer_id=${percentEncode(f.peer_id)}`,
-        `port=${f.port}`,
-        `uploaded=${f.uploaded}`,
-        `downloaded=${f.downloaded}`,
-        `left=${f.left}`,
-        `event=${f.event === 'none' ? '' : f.event}`,
-        `compact=${Number(f.compact)}`,
-        `no_peer_id=${Number(f.no_peer_id)}`,
-        `numwant=${f.numwant}`,
-        `key=${latin1(f.key)}`,
-        `trackerid=${latin1(f.trackerid)}`,
-        `ip=${latin1(f.ip)}`,
-        `ipv6=${latin1(f.ipv6)}`,
-        ...formatContentQuery({ name: f.name, size: f.size }).slice(1).split('&'),
-        ...junk.map((length) => `${'z'.repeat(length)}=%zz`),
-      ];
-      for (let i = query.length - 1; i > 0; i--) {
-        const j = order.next().value % (i + 1);
-        [query[i], query[j]] = [query[j], query[i]];
-      }
-      assert.deepEqual(parseAnnounceQuery(query.join('&')), {
-        infoHash: Uint8Array.from(f.info_hash),
-        peerId: Uint8Array.from(f.peer_id),
-        port: f.port,
-        uploaded: f.uploaded,
-        downloaded: f.downloaded,
-        left: f.left,
-        event: f.event,
-        compact: f.compact,
-        noPeerId: f.no_peer_id,
-        numWant: f.numwant,
-        key: f.key,
-        trackerId: f.trackerid,
-        ip: f.ip,
-        ipv6: f.ipv6,
-        name: f.name,
-        size: f.size,
-      } satisfies AnnounceQuery);
-    }),
+  await fc.assert(
+    fc.property(
+      fields,
+      fc.array(fc.nat(20), { maxLength: 6 }),
+      fc.iterator(fc.nat(), { minLength: Infinity }),
+      (f, junk, order) => {
+        const query = [
+          `info_hash=${percentEncode(f.info_hash)}`,
+          `peer_id=${percentEncode(f.peer_id)}`,
+          `port=${f.port}`,
+          `uploaded=${f.uploaded}`,
+          `downloaded=${f.downloaded}`,
+          `left=${f.left}`,
+          `event=${f.event === 'none' ? '' : f.event}`,
+          `compact=${Number(f.compact)}`,
+          `no_peer_id=${Number(f.no_peer_id)}`,
+          `numwant=${f.numwant}`,
+          `key=${latin1(f.key)}`,
+          `trackerid=${latin1(f.trackerid)}`,
+          `ip=${latin1(f.ip)}`,
+          `ipv6=${latin1(f.ipv6)}`,
+          ...formatContentQuery({ name: f.name, size: f.size }).slice(1).split('&'),
+          ...junk.map((length) => `${'z'.repeat(length)}=%zz`),
+        ];
+        for (let i = query.length - 1; i > 0; i--) {
+          const j = order.next().value % (i + 1);
+          [query[i], query[j]] = [query[j], query[i]];
+        }
+        assert.deepEqual(parseAnnounceQuery(query.join('&')), {
+          infoHash: Uint8Array.from(f.info_hash),
+          peerId: Uint8Array.from(f.peer_id),
+          port: f.port,
+          uploaded: f.uploaded,
+          downloaded: f.downloaded,
+          left: f.left,
+          event: f.event,
+          compact: f.compact,
+          noPeerId: f.no_peer_id,
+          numWant: f.numwant,
+          key: f.key,
+          trackerId: f.trackerid,
+          ip: f.ip,
+          ipv6: f.ipv6,
+          name: f.name,
+          size: f.size,
+        } satisfies AnnounceQuery);
+      },
+    ),
   );
 });
 
@@ -231,12 +236,12 @@ test('ignores a text value that is malformed or too long', () => {
   assert.deepEqual(parse(`key=${'a'.repeat(256)}&ip=%f&x=${'a'.repeat(10_000)}`), DEFAULTS);
 });
 
-test('returns the info-hashes of a scrape in order', () => {
+test('returns the info-hashes of a scrape in order', async () => {
   const hashes = fc.array(fc.uint8Array({ minLength: 20, maxLength: 20 }), {
     minLength: 1,
     maxLength: MAX_HTTP_SCRAPE_HASHES,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(hashes, (infoHashes) => {
       const query = infoHashes.map((hash) => `info_hash=${percentEncode(hash)}`).join('&');
       assert.deepEqual(
@@ -260,7 +265,7 @@ test('refuses a scrape without an info-hash or with a malformed one', () => {
   }
 });
 
-test('any query is either parsed or a TrackerRequestError', () => {
+test('any query is either parsed or a TrackerRequestError', async () => {
   const piece = fc.constantFrom(
     'info_hash=',
     'peer_id=',
@@ -278,7 +283,7 @@ test('any query is either parsed or a TrackerRequestError', () => {
   const query = fc
     .tuple(fc.boolean(), fc.array(fc.oneof(piece, fc.string({ unit: 'binary', maxLength: 22 })), { maxLength: 30 }))
     .map(([valid, parts]) => (valid ? `${REQUIRED}&` : '') + parts.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(query, (text) => {
       for (const parser of [parseAnnounceQuery, parseScrapeQuery]) {
         try {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatIpv4, formatIpv6 } from '../net/address.ts';
 import { type BencodeInput, decode, encode } from './bencode.ts';
 import {
@@ -77,8 +77,8 @@ test('writes an announce reply exactly like this text', () => {
   );
 });
 
-test('the compact form always has peers, and peers6 only if there are any', () => {
-  fc.assert(
+test('the compact form always has peers, and peers6 only if there are any', async () => {
+  await fc.assert(
     fc.property(announceReply, fc.nat(30), (reply, offset) => {
       const actual = written(offset, announceReplyRoom(reply, true), (out, at) =>
         encodeAnnounceReply(out, at, reply, true),
@@ -98,8 +98,8 @@ test('the compact form always has peers, and peers6 only if there are any', () =
   );
 });
 
-test('the other form has one list with address and port of all peers', () => {
-  fc.assert(
+test('the other form has one list with address and port of all peers', async () => {
+  await fc.assert(
     fc.property(announceReply, fc.nat(30), (reply, offset) => {
       const actual = written(offset, announceReplyRoom(reply, false), (out, at) =>
         encodeAnnounceReply(out, at, reply, false),
@@ -141,7 +141,7 @@ test('asks for enough room for the longest addresses and numbers', () => {
   written(0, scrapeReplyRoom(entries), (out, at) => encodeScrapeReply(out, at, entries));
 });
 
-test('a scrape reply has its info-hashes sorted, each once', () => {
+test('a scrape reply has its info-hashes sorted, each once', async () => {
   const entry = fc.record({
     // Few distinct bytes, to get common prefixes and duplicates.
     infoHash: fc.uint8Array({ minLength: 20, maxLength: 20, max: 1 }),
@@ -149,7 +149,7 @@ test('a scrape reply has its info-hashes sorted, each once', () => {
     downloaded: count,
     incomplete: count,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(entry, { maxLength: 80 }), fc.nat(30), (entries, offset) => {
       const withTwin = entries.concat(entries.slice(0, 1));
       const actual = written(offset, scrapeReplyRoom(withTwin), (out, at) => encodeScrapeReply(out, at, withTwin));
@@ -163,9 +163,9 @@ test('a scrape reply has its info-hashes sorted, each once', () => {
   );
 });
 
-test('a failure has a reason in UTF-8 and a time to retry', () => {
+test('a failure has a reason in UTF-8 and a time to retry', async () => {
   const retryIn = fc.oneof(fc.constant('never' as const), count, fc.constant(undefined));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), retryIn, fc.nat(30), (reason, retry, offset) => {
       const actual = written(offset, failureRoom(reason), (out, at) => encodeFailure(out, at, reason, retry));
       assertBencoded(actual, { 'failure reason': reason, 'retry in': retry });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type BencodeInput, encode } from './bencode.ts';
 import { parseAnnounceQuery } from './http-query.ts';
 import { announceReplyRoom, encodeAnnounceReply } from './http-reply.ts';
@@ -138,7 +138,7 @@ describe("A tracker's reply", () => {
     assert.equal(refused({ 'retry in': [] }).retry, undefined);
   });
 
-  it('is parsed or gives an error, whatever the bytes', () => {
+  it('is parsed or gives an error, whatever the bytes', async () => {
     assert.equal(refusal(() => parseAnnounceReply(new TextEncoder().encode('<html>'))).code, 'MALFORMED_REPLY');
     assert.equal(refusal(() => reply({ peers: new Uint8Array(7) })).code, 'MALFORMED_REPLY');
     assert.equal(refusal(() => reply({ peers: 7 })).code, 'MALFORMED_REPLY');
@@ -148,7 +148,7 @@ describe("A tracker's reply", () => {
       peers6: new Uint8Array(18),
       'tracker id': 'x',
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(good.length - 1), fc.nat(255), (at, byte) => {
         const bytes = good.slice();
         bytes[at] = byte;

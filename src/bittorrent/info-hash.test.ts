@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatInfoHash, INFO_HASH_BYTES, InfoHashError, parseInfoHash } from './info-hash.ts';
 
 const HEX = '00ff10a1b2c3d4e5f60718293a4b5c6d7e8f9001';
@@ -10,8 +10,8 @@ test('an info-hash is written as lowercase hexadecimal and read in either case',
   assert.equal(formatInfoHash(parseInfoHash(HEX.toUpperCase())), HEX);
 });
 
-test('info-hashes survive formatting and parsing, at any offset', () => {
-  fc.assert(
+test('info-hashes survive formatting and parsing, at any offset', async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ minLength: INFO_HASH_BYTES, maxLength: INFO_HASH_BYTES }),
       fc.nat(50),
@@ -30,8 +30,8 @@ test('text of a wrong length or with other characters is an InfoHashError', () =
   }
 });
 
-test('accepts only hexadecimal digits at each of the 40 positions', () => {
-  fc.assert(
+test('accepts only hexadecimal digits at each of the 40 positions', async () => {
+  await fc.assert(
     fc.property(fc.nat(39), fc.nat(0xffff), (at, code) => {
       const character = String.fromCharCode(code);
       const text = HEX.slice(0, at) + character + HEX.slice(at + 1);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatInfoHash } from './info-hash.ts';
 import {
   formatMagnet,
@@ -105,7 +105,7 @@ describe('A magnet link', () => {
     }
   });
 
-  it('survives formatting and parsing', () => {
+  it('survives formatting and parsing', async () => {
     const range = fc.tuple(fc.nat(1e6), fc.nat(1e6)).map(([first, more]): [number, number] => [first, first + more]);
     const magnets = fc.record(
       {
@@ -126,15 +126,15 @@ describe('A magnet link', () => {
       },
       { requiredKeys: ['infoHash', 'trackers', 'peers'], noNullPrototype: true },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(magnets, (magnet) =>
         assert.deepEqual(parseMagnet(formatMagnet(magnet as Magnet)), structuredClone(magnet)),
       ),
     );
   });
 
-  it('is parsed or a MagnetError, whatever the text', () => {
-    fc.assert(
+  it('is parsed or a MagnetError, whatever the text', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: 'binary' }),
         (text) => void [refusal(text), refusal(`magnet:?${text}`), refusal(`${LINK}&${text}`)],

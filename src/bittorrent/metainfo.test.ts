@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BencodeError, type BencodeInput, encode } from './bencode.ts';
 import { fileAt, fileSpans, MAX_PIECE_LENGTH, pieceBytes } from './content-layout.ts';
 import { ContentLayoutError } from './files/table-builder.ts';
@@ -288,7 +288,7 @@ describe('A torrent file', () => {
     assert.equal(parseMetainfo(torrent(info), sha1, POSIX_PATHS).info.files.length, 2);
   });
 
-  it('is parsed or gives an error with a code, whatever the bytes', () => {
+  it('is parsed or gives an error with a code, whatever the bytes', async () => {
     const good = torrent(
       folder(
         [
@@ -301,7 +301,7 @@ describe('A torrent file', () => {
         'announce-list': [['udp://a:1']],
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(good.length - 1), fc.nat(255), fc.nat(good.length), (at, byte, end) => {
         const bytes = good.slice();
         bytes[at] = byte;
@@ -324,8 +324,8 @@ describe('A new torrent', () => {
     { selector: (file) => file.path.join('/'), maxLength: 10 },
   );
 
-  it('is read back with the planned layout, with or without pad files', () => {
-    fc.assert(
+  it('is read back with the planned layout, with or without pad files', async () => {
+    await fc.assert(
       fc.property(files, fc.boolean(), fc.boolean(), (source, padFiles, isPrivate) => {
         const layout = planContent('folder', source, { pieceLength: 64, padFiles });
         const infoBytes = encodeInfo(layout, hashes(layout.pieceCount), { isPrivate });
@@ -363,8 +363,8 @@ describe('A new torrent', () => {
     }
   });
 
-  it('has a piece length that is a power of two and gives neither too many nor too long pieces', () => {
-    fc.assert(
+  it('has a piece length that is a power of two and gives neither too many nor too long pieces', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 1 << 30 }), (kib) => {
         const length = choosePieceLength(kib * 1024);
         assert.equal(length & (length - 1), 0);
@@ -397,8 +397,8 @@ describe('A new torrent', () => {
 });
 
 describe('The files of a content', () => {
-  it('cover any range of its bytes once, in order', () => {
-    fc.assert(
+  it('cover any range of its bytes once, in order', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(20), { maxLength: 10 }), fc.nat(100), fc.nat(100), (lengths, from, count) => {
         const { files, size } = planContent(
           'x',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type NewEntry, tableOf } from './files/table-builder.ts';
 import { BYTES_PER_PAD_BYTE, isPieceLengthFit, nextArrangement } from './next-layout.ts';
 import { arranged } from './pad-files.ts';
@@ -17,7 +17,7 @@ function nextEntries(earlier: readonly NewEntry[], files: readonly NewEntry[], p
   );
 }
 
-test('in any history, large files keep their pieces, padding stays small, and the same files keep their order', () => {
+test('in any history, large files keep their pieces, padding stays small, and the same files keep their order', async () => {
   const length = fc.oneof(fc.nat(20), fc.nat(3 * PIECE), fc.nat(30 * PIECE));
   const change = fc.tuple(fc.nat(25), fc.option(length));
   const history = fc.array(fc.array(change, { maxLength: 4 }), { maxLength: 100, size: 'max' });
@@ -43,7 +43,7 @@ test('in any history, large files keep their pieces, padding stays small, and th
       earlier = entries;
     }
   });
-  fc.assert(check, { numRuns: 50 });
+  await fc.assert(check, { numRuns: 50 });
 });
 
 test('the piece length stays until the size has grown or shrunk several times over', () => {

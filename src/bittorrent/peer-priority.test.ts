@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { crc32c, peerPriority } from './peer-priority.ts';
 
 test('CRC-32C gives the standard check value', () => {
@@ -13,9 +13,9 @@ test('the priority of two peers matches the examples in BEP 40', () => {
   assert.equal(peerPriority(client, { host: '123.213.32.234', port: 0 }), 0x99568189);
 });
 
-test('both ends compute the same priority', () => {
+test('both ends compute the same priority', async () => {
   const peer = fc.record({ host: fc.oneof(fc.ipV4(), fc.ipV6(), fc.constant('127.0.0.1')), port: fc.nat(65_535) });
-  fc.assert(fc.property(peer, peer, (a, b) => assert.equal(peerPriority(a, b), peerPriority(b, a))));
+  await fc.assert(fc.property(peer, peer, (a, b) => assert.equal(peerPriority(a, b), peerPriority(b, a))));
 });
 
 test('ports count for peers on one host, and whole addresses for peers in one network', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   ALLOWED_FAST,
   type Block,
@@ -201,8 +201,8 @@ describe('A handshake', () => {
 });
 
 describe('The parser of the peer wire', () => {
-  it('reads all messages in order, however the stream is cut', () => {
-    fc.assert(
+  it('reads all messages in order, however the stream is cut', async () => {
+    await fc.assert(
       fc.property(fc.array(message, { maxLength: 12 }), fc.array(fc.nat(400), { maxLength: 40 }), (messages, cuts) => {
         const recorder = new Recorder();
         const parser = new PeerWireParser(recorder);
@@ -303,8 +303,8 @@ describe('The parser of the peer wire', () => {
     parser.push(Uint8Array.of(0, 0, 0, 0));
   });
 
-  it('throws nothing but a PeerWireError, whatever the bytes', () => {
-    fc.assert(
+  it('throws nothing but a PeerWireError, whatever the bytes', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 10 }), (chunks) => {
         const { parser } = parserAfterHandshake();
         refusal(() => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BAD_ESCAPE, NO_ROOM, percentDecode, percentEncode } from './percent-encoding.ts';
 
 function decode(text: string, room = 100): number | Uint8Array {
@@ -9,8 +9,8 @@ function decode(text: string, room = 100): number | Uint8Array {
   return length < 0 ? length : out.slice(0, length);
 }
 
-test('bytes survive encoding and decoding, and only unreserved characters are not escaped', () => {
-  fc.assert(
+test('bytes survive encoding and decoding, and only unreserved characters are not escaped', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       const text = percentEncode(bytes);
       assert.match(text, /^(?:[A-Za-z0-9._~-]|%[0-9A-F]{2})*$/);
@@ -19,8 +19,8 @@ test('bytes survive encoding and decoding, and only unreserved characters are no
   );
 });
 
-test('encodes like encodeURIComponent, except for the marks that it does not escape', () => {
-  fc.assert(
+test('encodes like encodeURIComponent, except for the marks that it does not escape', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       const expected = encodeURIComponent(text).replace(
         /[!'()*]/g,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { repairedName, repairedPaths, withEnding } from './repaired-paths.ts';
 import { checkPaths, MAX_NAME_BYTES, PORTABLE_PATHS, POSIX_PATHS, utf8Bytes } from './torrent-paths.ts';
 
@@ -54,14 +54,14 @@ describe('Names that this system cannot store', () => {
     }
   });
 
-  it('are all valid afterwards, and those of valid torrents do not change', () => {
+  it('are all valid afterwards, and those of valid torrents do not change', async () => {
     const name = fc.oneof(
       fc.constantFrom('a', 'A', 'a (2)', 'con', 'b.', 'x'.repeat(255), 'x'.repeat(300), `${'é'.repeat(127)}.b`, 'a\\b'),
       fc.constantFrom('', '.', '/', '../', '.. ', '_', '\0'),
       fc.string({ unit: 'binary', maxLength: 6 }).filter((text) => text !== '..'),
     );
     const paths = fc.array(fc.array(name, { minLength: 1, maxLength: 3 }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(paths, fc.constantFrom(POSIX_PATHS, PORTABLE_PATHS), (given, rules) => {
         const repaired = repairedPaths(given, rules);
         checkPaths(repaired, rules);

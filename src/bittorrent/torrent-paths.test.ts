@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { posix, win32 } from 'node:path';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   checkPath,
   checkPaths,
@@ -117,12 +117,12 @@ describe('Paths of a torrent', () => {
     }
   });
 
-  it('never lead out of the folder if they are accepted, on Windows or elsewhere', () => {
+  it('never lead out of the folder if they are accepted, on Windows or elsewhere', async () => {
     const name = fc.oneof(
       fc.string({ unit: 'binary', maxLength: 8 }),
       fc.constantFrom('..', '.', '', '/', '\\', 'C:', 'a', '...', '.. ', '..\\', 'con'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(name, { maxLength: 5 }), (path) => {
         if (pathRefusal(path) !== 'allowed') return;
         const below = posix.resolve('/folder', path.join('/'));
@@ -135,9 +135,9 @@ describe('Paths of a torrent', () => {
     );
   });
 
-  it('get the same verdict whether or not the names of finished folders are kept', () => {
+  it('get the same verdict whether or not the names of finished folders are kept', async () => {
     const path = fc.array(fc.constantFrom('a', 'A', 'b', 'c'), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(path, { maxLength: 8 }), fc.boolean(), fc.boolean(), (paths, isSorted, caseSensitive) => {
         if (isSorted) paths.sort();
         const rules = { caseSensitive, windowsNames: true };
@@ -152,9 +152,9 @@ describe('Paths of a torrent', () => {
     );
   });
 
-  it('stay different files on a system that ignores case, if they are accepted', () => {
+  it('stay different files on a system that ignores case, if they are accepted', async () => {
     const name = fc.constantFrom('a', 'A', 'b', 'ab');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(name, { minLength: 1, maxLength: 3 }), { maxLength: 6 }), (paths) => {
         if (refusal(() => checkPaths(paths)) !== 'allowed') return;
         const files = new Set(paths.map((path) => path.join('/').toLowerCase()));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isIP } from 'node:net';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { authority, familyOf, formatIpv4, formatIpv6, isLoopback, parseIp, unmapped } from './address.ts';
 
 const ipv4Bytes = fc.uint8Array({ minLength: 4, maxLength: 4 });
@@ -15,9 +15,9 @@ function ipv6AsUrlHost(text: string): string {
   return new URL(`http://[${text}]/`).hostname.slice(1, -1);
 }
 
-test('addresses survive formatting and parsing; IPv4-mapped ones become IPv4', () => {
-  fc.assert(fc.property(ipv4Bytes, (bytes) => assert.deepEqual(parseIp(formatIpv4(bytes)), bytes)));
-  fc.assert(
+test('addresses survive formatting and parsing; IPv4-mapped ones become IPv4', async () => {
+  await fc.assert(fc.property(ipv4Bytes, (bytes) => assert.deepEqual(parseIp(formatIpv4(bytes)), bytes)));
+  await fc.assert(
     fc.property(ipv6Bytes, (bytes) => {
       const mapped = bytes.subarray(0, 10).every((byte) => byte === 0) && bytes[10] === 0xff && bytes[11] === 0xff;
       assert.deepEqual(parseIp(formatIpv6(bytes)), mapped ? bytes.slice(12) : bytes);
@@ -25,7 +25,7 @@ test('addresses survive formatting and parsing; IPv4-mapped ones become IPv4', (
   );
 });
 
-test('IPv6 text has the canonical form of RFC 5952', () => {
+test('IPv6 text has the canonical form of RFC 5952', async () => {
   const cases: [string, string][] = [
     ['0:0:0:0:0:0:0:0', '::'],
     ['0:0:0:0:0:0:0:1', '::1'],
@@ -39,7 +39,7 @@ test('IPv6 text has the canonical form of RFC 5952', () => {
     ['0:1:1:1:1:1:1:0', '0:1:1:1:1:1:1:0'],
   ];
   for (const [text, canonical] of cases) assert.equal(formatIpv6(parseIp(text)!), canonical);
-  fc.assert(
+  await fc.assert(
     fc.property(ipv6Bytes, (bytes) => {
       const text = formatIpv6(bytes);
       fc.pre(!text.includes('.'));
@@ -65,11 +65,11 @@ test('returns undefined for anything that is not exactly an address', () => {
   for (const text of wrong) assert.equal(parseIp(text), undefined, text);
 });
 
-test('accepts the same addresses as Node', () => {
+test('accepts the same addresses as Node', async () => {
   const looksLikeAnAddress = fc
     .array(fc.constantFrom('0', '1', '25', '256', 'f', 'ffff', ':', ':', '::', '.', '01', '%', 'x'), { maxLength: 18 })
     .map((parts) => parts.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(looksLikeAnAddress, fc.string(), fc.ipV6(), fc.ipV4()), (text) => {
       if (text.includes('%')) assert.equal(parseIp(text), undefined);
       else assert.equal(parseIp(text) !== undefined, isIP(text) !== 0, text);

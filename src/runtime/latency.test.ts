@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LATENCY_BUCKETS, latencyBucket, latencyPercentile } from './latency.ts';
 
-test('a percentile is accurate to within a fifth of the duration', () => {
+test('a percentile is accurate to within a fifth of the duration', async () => {
   const durations = fc.array(fc.double({ min: 0.0015, max: 10_000, noNaN: true }), { minLength: 1, maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(durations, fc.constantFrom(0.5, 0.9, 0.99, 1), (all, share) => {
       const counts = new Float64Array(LATENCY_BUCKETS);
       for (const ms of all) counts[latencyBucket(ms)]++;

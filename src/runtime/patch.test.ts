@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { applyPatch, patchOf } from './patch.ts';
 
 const entry = (name: number | string) => `d6:lengthi4096e4:pathl6:part-114:file-${name}.datee`;
 const LIST = Array.from({ length: 5_000 }, (_, at) => entry(at));
 const bytesOf = (entries: readonly string[]) => new Uint8Array(Buffer.from(entries.join('')));
 
-test('a few changes anywhere in a list give a short patch, which restores the list', () => {
+test('a few changes anywhere in a list give a short patch, which restores the list', async () => {
   const change = fc.record({ at: fc.nat(LIST.length), removed: fc.nat(300), added: fc.nat(3), moves: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 6 }), (changes) => {
       const next = [...LIST];
       for (const { at, removed, added, moves } of changes) {
@@ -27,9 +27,9 @@ test('a few changes anywhere in a list give a short patch, which restores the li
   );
 });
 
-test('any bytes get a right patch or none', () => {
+test('any bytes get a right patch or none', async () => {
   const bytes = fc.uint8Array({ max: 2, maxLength: 2_000, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, bytes, (base, more) => {
       for (const next of [more, Uint8Array.from([...base, ...more.subarray(0, 9), ...base])]) {
         const patch = patchOf(base, next);

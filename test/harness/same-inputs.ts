@@ -5,6 +5,6 @@ import { isMainThread } from 'node:worker_threads';
 
 if (isMainThread) {
   const { FAST_CHECK_SEED = '1' } = process.env;
-  const { default: fc } = await import('fast-check');
+  const fc = await import('fast-check');
   fc.configureGlobal({ seed: Number(FAST_CHECK_SEED) });
 }

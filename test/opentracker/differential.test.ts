@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { BencodeDictionary } from '../../src/bittorrent/bencode.ts';
 import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED, encodeScrapeRequest } from '../../src/bittorrent/bep15.ts';
 import { readCompactPeers } from '../../src/bittorrent/compact-peers.ts';

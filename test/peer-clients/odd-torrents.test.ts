@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { readMetainfo } from '../../src/peer/store/local-metainfo.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SENT_SECRET_BYTES } from '../../src/bittorrent/metainfo.ts';
 import { isAddedPad } from '../../src/bittorrent/pad-files.ts';
 import { noise } from '../../src/peer/base/manifest/testing/test-data.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { mapPieces } from '../../peer/control/piece-states.ts';
 import { MAX_AVAILABILITY, PIECE_ACTIVE, PIECE_HERE } from './peer-schemas.ts';
 import { changedRuns } from './piece-map.ts';
@@ -18,12 +18,12 @@ test('maps complete pieces, pieces in progress, and how many peers have the rest
   assert.deepEqual([...map], [0, PIECE_HERE, 9, MAX_AVAILABILITY, PIECE_ACTIVE]);
 });
 
-test('describes the new map completely by the changed runs', () => {
+test('describes the new map completely by the changed runs', async () => {
   const maps = fc.integer({ min: 0, max: 300 }).chain((length) => {
     const map = fc.uint8Array({ minLength: length, maxLength: length, max: 3 });
     return fc.tuple(map, map);
   });
-  fc.assert(
+  await fc.assert(
     fc.property(maps, ([before, after]) => {
       const known = before.slice();
       for (const [from, bytes] of changedRuns(before, after)) known.set(Buffer.from(bytes, 'base64'), from);

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker.ts';
 import { temporaryFolder } from '../../../test/harness/start-swarmkeeper.ts';
 import { NotMasterError, RemovalError } from '../../cluster/replicated-log.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type BencodeInput, DEFAULT_MAX_VALUES, encode } from '../bencode.ts';
 import { PIECE_HASH_BYTES, parseMetainfo } from '../metainfo.ts';
 import { checkPaths, MAX_PATH_BYTES, MAX_PATH_NAMES, PORTABLE_PATHS, POSIX_PATHS } from '../torrent-paths.ts';
@@ -67,7 +67,7 @@ function pairsOf(runs: readonly FileRun[]): number[][] {
 }
 
 describe('A table of files', () => {
-  it('has the rows of its list, also on another thread', () => {
+  it('has the rows of its list, also on another thread', async () => {
     const check = fc.property(list, (entries) => {
       const table = tableOf('top', entries);
       for (const each of [table, new FileTable(structuredClone(table.columns))]) {
@@ -77,7 +77,7 @@ describe('A table of files', () => {
         }
       }
     });
-    fc.assert(check);
+    await fc.assert(check);
   });
 
   it('calls a single file by the name of the content', () => {
@@ -86,7 +86,7 @@ describe('A table of files', () => {
     assert.deepEqual([table.indexOf('top'), table.indexOf('old'), table.insideOf(0)], [0, undefined, '']);
   });
 
-  it('is written as the encoder would write its list, and parsed to the same rows', () => {
+  it('is written as the encoder would write its list, and parsed to the same rows', async () => {
     const check = fc.property(list, (entries) => {
       const table = tableOf('top', entries);
       const expected = encode(entries.map(bencoded)).subarray(1, -1);
@@ -95,10 +95,10 @@ describe('A table of files', () => {
       const parsed = parse(torrentOf(entries.map(bencoded)));
       assert.deepEqual([...parsed], rowsOf(entries));
     });
-    fc.assert(check);
+    await fc.assert(check);
   });
 
-  it('finds each stored file by its path, and nothing else', () => {
+  it('finds each stored file by its path, and nothing else', async () => {
     const check = fc.property(list, fc.array(path), (entries, others) => {
       const table = tableOf('top', entries);
       for (const text of [...entries, ...others.map((path) => ({ path }))].map(textOf)) {
@@ -111,10 +111,10 @@ describe('A table of files', () => {
         assert.deepEqual([table.indexOf(folder), table.has(folder)], [undefined, true]);
       }
     });
-    fc.assert(check);
+    await fc.assert(check);
   });
 
-  it('keeps the paths of the torrent when files are renamed, even twice', () => {
+  it('keeps the paths of the torrent when files are renamed, even twice', async () => {
     const check = fc.property(list, fc.nat(), fc.nat(), (entries, ...picks) => {
       let table = tableOf('top', entries);
       const expected = rowsOf(entries).map((row) => ({ ...row, path: ['saved', ...row.path.slice(1)] }));
@@ -127,12 +127,12 @@ describe('A table of files', () => {
         assert.deepEqual([...table.original], rowsOf(entries));
       }
     });
-    fc.assert(check);
+    await fc.assert(check);
   });
 });
 
 describe('The comparison of two tables', () => {
-  it('pairs the stored files that have the same path, in any order', () => {
+  it('pairs the stored files that have the same path, in any order', async () => {
     const check = fc.property(list, list, (earlier, later) => {
       const expected = later.flatMap((entry, to) => {
         const from = earlier.findIndex((each) => each.kind === 'file' && textOf(each) === textOf(entry));
@@ -143,7 +143,7 @@ describe('The comparison of two tables', () => {
         assert.deepEqual([earlier[from].kind, earlier[from].path], [later[to].kind, later[to].path]);
       }
     });
-    fc.assert(check);
+    await fc.assert(check);
   });
 
   it('notices one difference anywhere in a long list', () => {
@@ -175,7 +175,7 @@ describe('The comparison of two tables', () => {
     }
   });
 
-  it('gives one run for equal lists, even if pad files have the same path', () => {
+  it('gives one run for equal lists, even if pad files have the same path', async () => {
     const check = fc.property(list, fc.nat(), (entries, pick) => {
       const table = tableOf('top', entries);
       assert.deepEqual(compareTables(table, tableOf('top', entries)), [{ from: 0, to: 0, count: entries.length }]);
@@ -186,7 +186,7 @@ describe('The comparison of two tables', () => {
         assert.ok(!areSameTables(table, tableOf('top', entries.with(index, { ...entry, ...change }))));
       }
     });
-    fc.assert(check);
+    await fc.assert(check);
   });
 });
 
@@ -208,7 +208,7 @@ describe('The parser of a list of files', () => {
     assert.deepEqual([...table], [...parse(torrentOf(files.map(forDecoder)))]);
   });
 
-  it('gives a list the same meaning, or refuses it for the same reason, whichever entries the decoder reads', () => {
+  it('gives a list the same meaning, or refuses it for the same reason, whichever entries the decoder reads', async () => {
     const odd = fc.constantFrom('a', 'A', 'b', '..', '', 'NUL', 'a/b', '_____padding_file_0', Uint8Array.of(0xff));
     const entry = fc.record({
       attr: fc.constantFrom(undefined, undefined, 'x', 'p', 'l'),
@@ -223,7 +223,7 @@ describe('The parser of a list of files', () => {
       assert.deepEqual(parsed(mixed), expected);
       assert.deepEqual(parsed(files.map(forDecoder)), expected);
     });
-    fc.assert(check, { numRuns: 300 });
+    await fc.assert(check, { numRuns: 300 });
   });
 
   it('still limits the other values of a torrent', () => {
@@ -234,7 +234,7 @@ describe('The parser of a list of files', () => {
   });
 });
 
-it('`checkTable` gives the verdict of `checkPaths`', () => {
+it('`checkTable` gives the verdict of `checkPaths`', async () => {
   const usual = fc.constantFrom('a', 'A', 'b', 'ä', '...', '.a', 'a.', 'NUL', 'a:b', 'x'.repeat(255), 'é'.repeat(127));
   const invalid = fc.constantFrom(
     '',
@@ -281,7 +281,7 @@ it('`checkTable` gives the verdict of `checkPaths`', () => {
       );
     }
   });
-  fc.assert(check, { numRuns: 200 });
+  await fc.assert(check, { numRuns: 200 });
 });
 
 it('A table refuses more folders than its limit, however few its files are', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BencodeDictionary, decodePrefix, encode } from '../bencode.ts';
 import { PlainEntries } from './read-entries.ts';
 import { TableBuilder } from './table-builder.ts';
@@ -20,9 +20,9 @@ function readAll(bytes: Uint8Array, start = 0) {
 }
 
 describe('Plain entries in the file list of a torrent', () => {
-  it('are read one after the other, with names in any language', () => {
+  it('are read one after the other, with names in any language', async () => {
     const entry = fc.record({ length: fc.integer({ min: 0, max: 1e15 - 1 }), path: names });
-    fc.assert(
+    await fc.assert(
       // The sum of the lengths must be a safe integer.
       fc.property(fc.array(entry, { maxLength: 9 }), (entries) => {
         const bytes = encode(entries);
@@ -61,7 +61,7 @@ describe('Plain entries in the file list of a torrent', () => {
     for (const other of others) assert.deepEqual(readAll(bytesOf(other)), { files: [], end: 0 }, other);
   });
 
-  it('give the same result and end as the decoder, whatever the bytes', () => {
+  it('give the same result and end as the decoder, whatever the bytes', async () => {
     const pieces = fc.constantFrom(
       'd',
       '6:length',
@@ -85,7 +85,7 @@ describe('Plain entries in the file list of a torrent', () => {
         return bytes;
       });
     const texts = fc.array(pieces, { maxLength: 12 }).map((parts) => bytesOf(parts.join('')));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(almost, texts), (bytes) => {
         const plain = readAll(bytes);
         const [file] = plain.files;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { launchd } from '../processes/service-managers/launchd.ts';
 import { windowsTask } from '../processes/service-managers/windows-task.ts';
@@ -31,8 +31,8 @@ function windowsWords(line: string): string[] {
   return found;
 }
 
-test('an agent of launchd gets its arguments unchanged', () => {
-  fc.assert(
+test('an agent of launchd gets its arguments unchanged', async () => {
+  await fc.assert(
     fc.property(words('aü "\'\\<>&;%$'), (command) => {
       const [, list] = /<array>(.*)<\/array>/s.exec(launchd().define({ command, environment: {} }))!;
       assert.deepEqual(
@@ -43,8 +43,8 @@ test('an agent of launchd gets its arguments unchanged', () => {
   );
 });
 
-test('a task of Windows gets its arguments unchanged', () => {
-  fc.assert(
+test('a task of Windows gets its arguments unchanged', async () => {
+  await fc.assert(
     fc.property(words('aü "\'\\<>&;^$'), (args) => {
       const task = windowsTask().define({ command: ['C:\\Program Files\\swarmkeeper.exe', ...args], environment: {} });
       assert.deepEqual(windowsWords(unescaped(/<Arguments>(.*)<\/Arguments>/.exec(task)![1])), [...args]);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Column, formatBytes, formatSaving, tableLines } from './table.ts';
 import { textWidth } from './text-width.ts';
 
@@ -46,7 +46,7 @@ test('leaves out spare columns first, and gives long ends a line of their own', 
   ]);
 });
 
-test('no line is too wide, and no character is lost, whatever the cells are', () => {
+test('no line is too wide, and no character is lost, whatever the cells are', async () => {
   const text = fc.string({ unit: fc.constantFrom('x', ' ', '日', '😀', 'e\u0301'), maxLength: 120, size: 'max' });
   const cell = fc.oneof(text, fc.constantFrom('', 'x', 'xxxxxxxx'));
   const aligns = fc.array(fc.constantFrom('left', 'right'), { minLength: 1, maxLength: 8 });
@@ -56,7 +56,7 @@ test('no line is too wide, and no character is lost, whatever the cells are', ()
       .join('')
       .match(/[x日😀e]/gu)
       ?.sort() ?? [];
-  fc.assert(
+  await fc.assert(
     fc.property(aligns, rows, fc.integer({ min: 20, max: 120 }), (aligns, rows, room) => {
       const lines = tableLines(
         aligns.map((align, i) => column(i, { align })),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { visibleText } from '../../runtime/text/visible-text.ts';
 import { textWidth, toWidth } from './text-width.ts';
 
@@ -17,12 +17,12 @@ test('counts one column for each character that is replaced when printed', () =>
   assert.equal(toWidth('👩‍🚀', 3), '👩…');
 });
 
-test('pads or cuts any text to the given width', () => {
+test('pads or cuts any text to the given width', async () => {
   assert.deepEqual(
     [toWidth('ab', 4), toWidth('abcdef', 4), toWidth('日本語', 4), toWidth('日本語', 6)],
     ['ab  ', 'abc…', '日… ', '日本語'],
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), fc.integer({ min: 1, max: 30 }), (text, columns) => {
       const shown = toWidth(text, columns);
       assert.equal(textWidth(shown), columns);

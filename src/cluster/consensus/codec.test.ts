@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CodecError, decodeEntry, decodeMessage, encodeEntry, encodeMessage } from './codec.ts';
 import { batchEntry, type Entry, membershipEntry, noopEntry } from './entry.ts';
 import { membershipOf } from './membership.ts';
@@ -87,24 +87,24 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe('the codec', () => {
-  it('decodes every message that it encoded', () => {
-    fc.assert(
+  it('decodes every message that it encoded', async () => {
+    await fc.assert(
       fc.property(message, (sent) => {
         assert.deepEqual(decodeMessage(encodeMessage(sent)), structuredClone(sent));
       }),
     );
   });
 
-  it('decodes every entry that it encoded', () => {
-    fc.assert(
+  it('decodes every entry that it encoded', async () => {
+    await fc.assert(
       fc.property(entries(7), (list) => {
         for (const entry of list) assert.deepEqual(decodeEntry(encodeEntry(entry)), entry);
       }),
     );
   });
 
-  it('refuses a message that is too short or too long', () => {
-    fc.assert(
+  it('refuses a message that is too short or too long', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (sent, at) => {
         const bytes = encodeMessage(sent);
         assert.throws(() => decodeMessage(bytes.subarray(0, at % bytes.length)), CodecError);
@@ -113,8 +113,8 @@ describe('the codec', () => {
     );
   });
 
-  it('throws nothing but a CodecError for random bytes', () => {
-    fc.assert(
+  it('throws nothing but a CodecError for random bytes', async () => {
+    await fc.assert(
       fc.property(
         message,
         fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 8 }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { batchEntry, type Entry, noopEntry } from './entry.ts';
 import { EntryList } from './entry-list.ts';
 
@@ -10,8 +10,8 @@ const STEP = fc.oneof(
   { weight: 1, arbitrary: fc.record({ shift: fc.nat(12) }) },
 );
 
-test('holds the same entries as an array, and never releases a buffer that one of them needs', () => {
-  fc.assert(
+test('holds the same entries as an array, and never releases a buffer that one of them needs', async () => {
+  await fc.assert(
     fc.property(fc.array(STEP, { maxLength: 150, size: 'max' }), (steps) => {
       const list = new EntryList();
       const model: Entry[] = [];

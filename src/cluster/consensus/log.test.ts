@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { batchEntry, type Entry } from './entry.ts';
 import { InvariantError } from './invariant.ts';
 import { RaftLog } from './log.ts';
@@ -72,7 +72,7 @@ describe('the log', () => {
     assert.equal(log.durable, 9);
   });
 
-  it('has the same durable entries on disk as in memory, after any changes', () => {
+  it('has the same durable entries on disk as in memory, after any changes', async () => {
     const step = fc.oneof(
       fc.record({ do: fc.constant('append' as const), count: fc.integer({ min: 1, max: 4 }) }),
       fc.record({ do: fc.constant('conflict' as const), back: fc.integer({ min: 0, max: 5 }) }),
@@ -80,7 +80,7 @@ describe('the log', () => {
       fc.record({ do: fc.constant('written' as const) }),
       fc.record({ do: fc.constant('snapshot' as const), ahead: fc.integer({ min: 0, max: 3 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const log = new RaftLog(EMPTY, []);
         // A model of the disk, updated as a host would.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { changed, isMember, type MembershipChange, membershipOf } from './membership.ts';
 import { majority, reachedByMajority } from './quorum.ts';
 
@@ -14,8 +14,8 @@ describe('a quorum', () => {
     assert.equal(reachedByMajority([4, 9, 1, 2, 7]), 4);
   });
 
-  it('gives the same result as counting', () => {
-    fc.assert(
+  it('gives the same result as counting', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 9 }), (values) => {
         const reached = reachedByMajority([...values]);
         const have = (index: number) => values.filter((value) => value >= index).length >= majority(values.length);
@@ -25,12 +25,12 @@ describe('a quorum', () => {
     );
   });
 
-  it('shares a voter with every quorum after one membership change', () => {
+  it('shares a voter with every quorum after one membership change', async () => {
     const change = fc.constantFrom('add-learner', 'promote', 'demote', 'remove') as fc.Arbitrary<
       Exclude<MembershipChange['change'], 'raise'>
     >;
     const ids = ['a', 'b', 'c', 'd', 'e', 'f'];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.subarray(ids, { minLength: 1 }), fc.constantFrom(...ids), change, (voters, member, kind) => {
         const learners = ids.filter((id) => !voters.includes(id)).slice(0, 2);
         const before = membershipOf(voters, learners);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { leaseSeconds } from './lease.ts';
 import { Renewals } from './lease-readings.ts';
 
@@ -24,8 +24,8 @@ function proven(steps: readonly (readonly number[])[], endAt: (now: number) => n
 
 const leaseMs = fc.integer({ min: 2, max: 61 }).map((seconds) => seconds * 1_000);
 
-test('slow replies never make a lease look renewed, and an election in etcd counts once', () => {
-  fc.assert(
+test('slow replies never make a lease look renewed, and an election in etcd counts once', async () => {
+  await fc.assert(
     fc.property(delays(3_000), leaseMs, fc.nat(20_000), (steps, ms, electedAt) => {
       assert.equal(
         proven(steps, () => ms),
@@ -36,8 +36,8 @@ test('slow replies never make a lease look renewed, and an election in etcd coun
   );
 });
 
-test('the renewals of a living instance show within seconds, however long its lease is', () => {
-  fc.assert(fc.property(delays(20), leaseMs, (steps, ms) => proven(steps, (now) => now - (now % 500) + ms) >= 3));
+test('the renewals of a living instance show within seconds, however long its lease is', async () => {
+  await fc.assert(fc.property(delays(20), leaseMs, (steps, ms) => proven(steps, (now) => now - (now % 500) + ms) >= 3));
 });
 
 test('a lease is a second longer than the election timeout, and never shorter than etcd allows', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FailureDetector, MAX_WATCHED, type Verdict } from './failure-detector.ts';
 import { MOST_PATIENCE_MS } from './rhythm.ts';
 
@@ -126,8 +126,8 @@ describe('a failure detector', () => {
     assert.ok(seen[1].at - (arrivals.at(-1) as number) < 450, `${seen[1].at - (arrivals.at(-1) as number)} ms`);
   });
 
-  it('suspects no member after a stall of its own, however long', () => {
-    fc.assert(
+  it('suspects no member after a stall of its own, however long', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 30, max: 60_000 }), fc.integer({ min: 0, max: 200 }), (forMs, phase) => {
         const at = 20_000 + phase;
         const untilMs = at + forMs + 5_000;
@@ -197,13 +197,13 @@ describe('a failure detector', () => {
     assert.deepEqual(states, ['1 dead', '2 alive']);
   });
 
-  it('never repeats a verdict, watches a bounded number of runs and forgets old ones, for any input', () => {
+  it('never repeats a verdict, watches a bounded number of runs and forgets old ones, for any input', async () => {
     const input = fc.record({
       what: fc.constantFrom('connected', 'heard', 'signed', 'disconnected', 'died', 'tick'),
       who: fc.integer({ min: 0, max: 100 }),
       afterMs: fc.integer({ min: 0, max: 500 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(input, { maxLength: 300 }), (inputs) => {
         const detector = new FailureDetector({ now: 0, tickMs: TICK });
         const states = new Map<string, string>();

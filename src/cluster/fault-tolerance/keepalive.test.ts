@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MAX_BROADCAST_BYTES } from '../transport/member-transport.ts';
 import { MalformedError } from '../transport/wire.ts';
 import { decodeKeepalive, encodeKeepalive, type Keepalive } from './keepalive.ts';
@@ -19,8 +19,8 @@ const keepalives: fc.Arbitrary<Keepalive> = fc.record(
   { noNullPrototype: true },
 );
 
-test('a keepalive decodes to what was encoded and fits in a datagram', () => {
-  fc.assert(
+test('a keepalive decodes to what was encoded and fits in a datagram', async () => {
+  await fc.assert(
     fc.property(keepalives, (keepalive) => {
       const bytes = encodeKeepalive(keepalive);
       assert.ok(bytes.length <= MAX_BROADCAST_BYTES);
@@ -29,8 +29,8 @@ test('a keepalive decodes to what was encoded and fits in a datagram', () => {
   );
 });
 
-test('refuses bytes that are not a keepalive as malformed', () => {
-  fc.assert(
+test('refuses bytes that are not a keepalive as malformed', async () => {
+  await fc.assert(
     fc.property(keepalives, fc.nat(), fc.nat({ max: 255 }), fc.nat({ max: 40 }), (keepalive, at, value, cut) => {
       const bytes = Uint8Array.from(encodeKeepalive(keepalive));
       bytes[at % bytes.length] = value;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { GenesisMessage } from '../consensus/genesis.ts';
 import { decodeGenesisMessage, encodeGenesisMessage, MOST_FOUNDERS } from './genesis-codec.ts';
 
@@ -25,12 +25,12 @@ const message: fc.Arbitrary<GenesisMessage> = fc.record(
 );
 
 describe('encoded founding messages', () => {
-  it('decode to what was encoded', () => {
-    fc.assert(fc.property(message, (m) => assert.deepEqual(decodeGenesisMessage(encodeGenesisMessage(m)), m)));
+  it('decode to what was encoded', async () => {
+    await fc.assert(fc.property(message, (m) => assert.deepEqual(decodeGenesisMessage(encodeGenesisMessage(m)), m)));
   });
 
-  it('are refused if they are truncated, too long or of another version', () => {
-    fc.assert(
+  it('are refused if they are truncated, too long or of another version', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (m, at) => {
         const bytes = encodeGenesisMessage(m);
         assert.throws(() => decodeGenesisMessage(bytes.subarray(0, at % bytes.length)), { code: 'MALFORMED' });
@@ -40,8 +40,8 @@ describe('encoded founding messages', () => {
     );
   });
 
-  it('are either read or refused, for any bytes', () => {
-    fc.assert(
+  it('are either read or refused, for any bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         try {
           decodeGenesisMessage(Buffer.concat([Buffer.of(1), bytes]));

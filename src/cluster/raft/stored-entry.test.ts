@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { batchEntry, membershipEntry, noopEntry } from '../consensus/entry.ts';
 import { membershipOf } from '../consensus/membership.ts';
 import { formatMembership, fromStored, onlyBatchOf, parseMembership, toStored } from './stored-entry.ts';
@@ -17,9 +17,9 @@ const entry = fc.oneof(
 );
 
 describe('entries on disk', () => {
-  it('are read back as the core wrote them', () => {
-    fc.assert(fc.property(entry, (e) => assert.deepEqual(fromStored(toStored(e)), e)));
-    fc.assert(fc.property(membership, (m) => assert.deepEqual(parseMembership(formatMembership(m)), m)));
+  it('are read back as the core wrote them', async () => {
+    await fc.assert(fc.property(entry, (e) => assert.deepEqual(fromStored(toStored(e)), e)));
+    await fc.assert(fc.property(membership, (m) => assert.deepEqual(parseMembership(formatMembership(m)), m)));
   });
 
   it('are refused if they are from another engine', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import type { LogEntry } from './log-entry.ts';
 import { LOG_FILE, LogStore } from './log-store.ts';
@@ -23,8 +23,8 @@ function allPacked(store: LogStore, maxBytes: number): LogEntry[] {
   return entries;
 }
 
-it('reads packed entries exactly as they were written, whatever bytes they contain', () => {
-  fc.assert(
+it('reads packed entries exactly as they were written, whatever bytes they contain', async () => {
+  await fc.assert(
     fc.property(fc.array(anything, { maxLength: 30 }), fc.integer({ min: 1, max: 2_000 }), (list, maxBytes) => {
       const store = LogStore.open(temporaryFolder(), 'test');
       const entries = list.map((entry, i) => ({ ...entry, index: i + 1 }));

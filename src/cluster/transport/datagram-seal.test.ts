@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DatagramSeal, MAX_DATAGRAM_BYTES } from './datagram-seal.ts';
 import { generateMemberKey } from './member-key.ts';
 
 const key = generateMemberKey();
 const contents = fc.uint8Array({ maxLength: 1_000 });
 
-test('holders of the key can open sealed datagrams, numbered by their counter', () => {
+test('holders of the key can open sealed datagrams, numbered by their counter', async () => {
   for (const shared of [key, null]) {
     const from = new DatagramSeal({ key: shared }, 'c');
     const to = new DatagramSeal({ key: shared }, 'c');
     let counter = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(contents, (content) => {
         const opened = to.open(from.seal(content));
         assert.ok(typeof opened === 'object');
@@ -24,10 +24,10 @@ test('holders of the key can open sealed datagrams, numbered by their counter', 
   }
 });
 
-test('refuses a datagram with a single changed bit', () => {
+test('refuses a datagram with a single changed bit', async () => {
   const from = new DatagramSeal({ key }, 'c');
   const to = new DatagramSeal({ key }, 'c');
-  fc.assert(
+  await fc.assert(
     fc.property(contents, fc.nat(), fc.nat({ max: 7 }), (content, at, bit) => {
       const datagram = from.seal(content);
       datagram[at % datagram.length] ^= 1 << bit;

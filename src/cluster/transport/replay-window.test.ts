@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { REPLAY_WINDOW } from './lan/bounds.ts';
 import { ReplayWindow } from './replay-window.ts';
 
-test('accepts each counter exactly once, and old ones never', () => {
+test('accepts each counter exactly once, and old ones never', async () => {
   const step = fc.oneof(fc.record({ counter: fc.nat({ max: 300 }) }), fc.record({ raise: fc.nat({ max: 300 }) }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat({ max: 50 }), fc.array(step, { maxLength: 400 }), (floor, steps) => {
       const window = new ReplayWindow(floor);
       const heard = new Set<number>();

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MalformedError, WireReader, WireWriter } from './wire.ts';
 
 const uuid = fc.uuid();
 const whole = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 
-test('reads back every field that was written', () => {
-  fc.assert(
+test('reads back every field that was written', async () => {
+  await fc.assert(
     fc.property(
       fc.record({ member: uuid, boot: whole, nonce: whole }),
       fc.string({ maxLength: 15, unit: 'grapheme' }).filter((text) => Buffer.byteLength(text) <= 63),
@@ -34,7 +34,7 @@ test('reads back every field that was written', () => {
   );
 });
 
-test('any bytes are either read or refused as malformed', () => {
+test('any bytes are either read or refused as malformed', async () => {
   const reads: ((reader: WireReader) => unknown)[] = [
     (reader) => reader.incarnation(),
     (reader) => reader.text(63),
@@ -42,7 +42,7 @@ test('any bytes are either read or refused as malformed', () => {
     (reader) => reader.uuidOrNone(),
     (reader) => reader.end(),
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), fc.array(fc.nat({ max: reads.length - 1 })), (bytes, order) => {
       const reader = new WireReader(bytes);
       try {

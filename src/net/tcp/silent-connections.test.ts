@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { boundByDescriptors } from '../descriptor-limit.ts';
 import { sourceNetwork } from '../source-network.ts';
 import { SilentConnections } from './silent-connections.ts';
@@ -48,9 +48,9 @@ test('frees the place of a connection only once, however often it leaves', () =>
   assert.deepEqual([silent.all, dropped], [['b', 'c'], []]);
 });
 
-test('always admits a new connection, and never exceeds a limit', () => {
+test('always admits a new connection, and never exceeds a limit', async () => {
   const step = fc.tuple(fc.integer({ min: 1, max: 6 }), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const { silent } = connections(8, 3);
       for (const [i, [host, leaves]] of steps.entries()) {

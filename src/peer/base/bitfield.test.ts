@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Bitfield, BitfieldError } from './bitfield.ts';
 
 describe('A bitfield', () => {
-  it('is a set of pieces', () => {
+  it('is a set of pieces', async () => {
     const change = fc.tuple(fc.constantFrom('add', 'remove', 'all'), fc.nat(99));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 100 }), fc.array(change, { maxLength: 50 }), (size, changes) => {
         const field = new Bitfield(size);
         const model = new Set<number>();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import type { AnnounceEvents } from './announcement.ts';

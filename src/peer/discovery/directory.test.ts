@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { testVersion } from '../base/versions/testing/test-versions.ts';
 import { encodeVersion } from '../base/versions/version.ts';
 import type { ContentsQuery, ListedContent } from './cluster/cluster-api.ts';

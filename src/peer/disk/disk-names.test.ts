@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseInfo, type TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { encodeInfo, planContent } from '../../bittorrent/metainfo-create.ts';
 import { POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
@@ -78,14 +78,14 @@ describe('The names of a download', () => {
     assert.deepEqual(Object.values(pathsOf(info, formerPaths(info, 'darwin'))), ['a_', 'a_ (2)', '_aux.c'], 'on macOS');
   });
 
-  it('never give two files the same place on exFAT, whichever file is there already', () => {
+  it('never give two files the same place on exFAT, whichever file is there already', async () => {
     const name = fc.constantFrom('a', 'A', 'a?', 'a_', 'A:', 'a (2)', 'aux');
     const folder = fc.constantFrom('', 'd/', 'D/', 'd?/', 'd_/');
     const paths = fc.uniqueArray(
       fc.tuple(folder, name).map((parts) => parts.join('')),
       { minLength: 1, maxLength: 8 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(paths, fc.nat(8), (given, at) => {
         const there = given.slice(at, at + 1).filter((path) => exfat('', [path]));
         const result = saved(given, exfat, there);

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { loadNative } from '../../net/platform.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { encodeManifest } from '../base/manifest/encode-manifest.ts';
@@ -19,11 +19,11 @@ const FILES = { a: 'odd', image: IMAGE };
 const MOST_BYTES = 2 * PIECE + 2 * MIN_HOLE_BYTES;
 
 describe('Runs of zeros', () => {
-  it('replace exactly the bytes that they are written over, with and without a call that makes holes', () => {
+  it('replace exactly the bytes that they are written over, with and without a call that makes holes', async () => {
     const folder = temporaryFolder();
     const runs = fc.array(fc.tuple(fc.constantFrom(0, 0, 7), fc.nat(3 * MIN_HOLE_BYTES)), { maxLength: 4 });
     const bytesOf = (all: [number, number][]) => Buffer.concat(all.map(([byte, length]) => Buffer.alloc(length, byte)));
-    fc.assert(
+    await fc.assert(
       fc.property(runs, runs, fc.nat(10_000), fc.boolean(), (before, written, offset, isNative) => {
         const bytes = bytesOf(written);
         const expected = Buffer.concat([bytesOf(before), Buffer.alloc(offset + bytes.length, 9)]);

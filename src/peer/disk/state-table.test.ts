@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type FileState, isSameState } from './file-layer.ts';
 import {
   applyChanges,
@@ -26,17 +26,17 @@ const state = fc.record({ bytes: fc.maxSafeNat(), mtimeNs: time, ctimeNs: time, 
 const states = fc.array(fc.oneof(state, fc.constantFrom(undefined, null)));
 const tableOf = (all: readonly (FileState | undefined | null)[]) => stateTable(all.length, (index) => all[index]);
 
-test('a table returns each state, and tells a missing file from an unknown one', () => {
+test('a table returns each state, and tells a missing file from an unknown one', async () => {
   const check = fc.property(states, (all) => {
     const table = structuredClone(tableOf(all));
     for (const [index, each] of [...all, null].entries()) {
       assert.deepEqual([stateIn(table, index), bytesOnDisk(table, index)], [each, each?.bytes]);
     }
   });
-  fc.assert(check);
+  await fc.assert(check);
 });
 
-test('two rows are the same only if the file is there, and every field is equal', () => {
+test('two rows are the same only if the file is there, and every field is equal', async () => {
   const field = fc.constantFrom('bytes', 'mtimeNs', 'ctimeNs', 'inode');
   const check = fc.property(state, state, field, (one, source, key) => {
     const other = { ...one, [key]: source[key] };
@@ -48,10 +48,10 @@ test('two rows are the same only if the file is there, and every field is equal'
     );
     for (const index of [2, 3, 4]) assert.equal(haveSameState(table, index, table, index), false);
   });
-  fc.assert(check);
+  await fc.assert(check);
 });
 
-test('rows stay the same in changes, in runs and in a table of another size', () => {
+test('rows stay the same in changes, in runs and in a table of another size', async () => {
   const check = fc.property(states, fc.nat(10), (all, pick) => {
     const table = tableOf(all);
     const first = Math.min(pick, all.length);
@@ -64,11 +64,11 @@ test('rows stay the same in changes, in runs and in a table of another size', ()
       if (index >= first) assert.deepEqual(stateIn(moved, index - first), each);
     }
   });
-  fc.assert(check);
+  await fc.assert(check);
 });
 
-test('a state stays the same in JSON', () => {
-  fc.assert(
+test('a state stays the same in JSON', async () => {
+  await fc.assert(
     fc.property(state, (one) => assert.deepEqual(parsedState(JSON.parse(JSON.stringify(storedState(one)))), one)),
   );
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encode } from '../../bittorrent/bencode.ts';
 import { MAX_DATAGRAM_BYTES } from '../../cluster/transport/datagram-seal.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
@@ -59,11 +59,11 @@ test('the longest texts fit into a datagram, and are cut between characters', ()
   assert.equal(decoded?.name, '🦆'.repeat(MAX_TEXT_BYTES / 4));
 });
 
-test('ignores other protocols and anything malformed', () => {
+test('ignores other protocols and anything malformed', async () => {
   const later = Buffer.from(encodeMessage(offer)).toString('latin1').replace(`1:vi${PROTOCOL}e`, '1:vi99e');
   assert.equal(decodeMessage(Buffer.from(later, 'latin1')), undefined);
   assert.equal(decodeMessage(encode({ v: 1, y: 'o', h: new Uint8Array(19), r: offer.run, n: 'x' })), undefined);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(255), fc.boolean(), (at, byte, isOffer) => {
       const bytes = encodeMessage(isOffer ? offer : report);
       bytes[at % bytes.length] = byte;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
 import { FileError } from '../disk/file-layer.ts';
@@ -494,7 +494,7 @@ describe('The chunk store', () => {
     assert.deepEqual(rows(place), []);
   });
 
-  it('has no row for a chunk that is not on the disk and loses no finished group, wherever the power is cut', () => {
+  it('has no row for a chunk that is not on the disk and loses no finished group, wherever the power is cut', async () => {
     const folder = temporaryFolder();
     let runs = 0;
     const lengths = fc.array(fc.oneof(fc.constantFrom(0, PIECE, 3 * PIECE), fc.nat(3 * PIECE)), {
@@ -515,7 +515,7 @@ describe('The chunk store', () => {
       minLength: 1,
       maxLength: 4,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(lengths, fc.boolean(), lives, fc.nat(), (sizes, padFiles, plan, seed) => {
         let state = seed >>> 0;
         const random = () => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { Random } from '../../runtime/testing/random.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { escapeJson, visibleText } from './visible-text.ts';
 
 /** Characters that control a terminal, break a line or change the text direction, and lone surrogates. */
@@ -50,8 +50,8 @@ const anyText = fc
   )
   .map((parts) => parts.map((part) => (typeof part === 'string' ? part : String.fromCharCode(part))).join(''));
 
-test('leaves no harmful character in any text, and does not change its own output', () => {
-  fc.assert(
+test('leaves no harmful character in any text, and does not change its own output', async () => {
+  await fc.assert(
     fc.property(anyText, (text) => {
       const shown = visibleText(text);
       assert.doesNotMatch(shown, HARMFUL);
@@ -61,13 +61,13 @@ test('leaves no harmful character in any text, and does not change its own outpu
   );
 });
 
-test('makes JSON harmless without changing its meaning', () => {
+test('makes JSON harmless without changing its meaning', async () => {
   const nasty = 'a\x1b[2J\x9b31m\u202e\u2028\u200b\u{e0061}\ud800 日本 🎬\n"\\';
   const json = escapeJson(JSON.stringify({ nasty }));
   assert.doesNotMatch(json, HARMFUL);
   assert.ok(json.includes('日本 🎬') && !json.includes('\u200b'));
   assert.deepEqual(JSON.parse(json), { nasty });
-  fc.assert(
+  await fc.assert(
     fc.property(anyText, (text) => {
       assert.equal(JSON.parse(escapeJson(JSON.stringify(text))), text);
     }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { announceQuery } from '../../../test/harness/http-tracker.ts';
 import { Random } from '../../runtime/testing/random.ts';
 import { TestCluster, type TestInstance } from '../testing/test-cluster.ts';

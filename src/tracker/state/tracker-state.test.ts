@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import {
   ADMISSION_ALLOW,
@@ -39,12 +39,12 @@ const removes = (list: number) => (writer: BatchWriter) => writer.admission(OP_A
 const becomes = (mode: number) => (writer: BatchWriter) => writer.admissionMode(mode);
 
 describe('TrackerState', () => {
-  it('is the same after applying the log, loading the tables or restarting from a snapshot', () => {
+  it('is the same after applying the log, loading the tables or restarting from a snapshot', async () => {
     const folder = temporaryFolder();
     let run = 0;
     // Use one state for all runs, since data from an earlier run must not be visible.
     const reused = newState();
-    fc.assert(
+    await fc.assert(
       fc.property(history, history, (ours, others) => {
         const [tables, snapshot] = [join(folder, `${run}.db`), join(folder, `${run++}.snapshot`)];
         const batches = toBatches(ours);
@@ -76,8 +76,8 @@ describe('TrackerState', () => {
     );
   });
 
-  it('equals a new state after a reset', () => {
-    fc.assert(
+  it('equals a new state after a reset', async () => {
+    await fc.assert(
       fc.property(history, (list) => {
         const state = newState();
         for (const { index, batch } of toBatches(list)) state.apply(index, batch);

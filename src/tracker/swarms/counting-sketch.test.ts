@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CountingSketch } from './counting-sketch.ts';
 
 const COLUMNS = 8;
 
-test('a count is too low by no more than the average cell, and all are zero once everything is taken back', () => {
+test('a count is too low by no more than the average cell, and all are zero once everything is taken back', async () => {
   const change = fc.record({ key: fc.integer(), more: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 200 }), (changes) => {
       const sketch = new CountingSketch(Math.log2(COLUMNS));
       const counts = new Map<number, number>();

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HASH_WORDS, InfoHashIndex } from './info-hash-index.ts';
 
 const STRIDE = HASH_WORDS + 2;
 
-test('an index finds exactly the info-hashes it contains, after any sequence of changes', () => {
+test('an index finds exactly the info-hashes it contains, after any sequence of changes', async () => {
   const change = fc.record({ add: fc.boolean(), key: fc.integer({ min: 0, max: 60 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 400 }), (changes) => {
       const index = new InfoHashIndex(40, STRIDE);
       const model = new Map<number, number>();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RegionAllocator, SMALLEST_ORDER } from './region-allocator.ts';
 
 /** Not a power of two, and not a multiple of the smallest region. */
@@ -68,9 +68,9 @@ class Arena {
   }
 }
 
-test('a region is found whenever enough units are free, and no region loses its content', () => {
+test('a region is found whenever enough units are free, and no region loses its content', async () => {
   const step = fc.record({ order: fc.integer({ min: SMALLEST_ORDER, max: 8 }), at: fc.nat(), free: fc.nat(5) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 400, size: 'max' }), (steps) => {
       const arena = new Arena();
       for (const { order, at, free } of steps) {

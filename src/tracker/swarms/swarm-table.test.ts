@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
 import { versionSwarmOf } from '../../bittorrent/version-swarm.ts';
 import { RECORD_BYTES } from './swarm-record.ts';
@@ -37,8 +37,8 @@ interface ModelSwarm {
   peers: Map<string, { seeder: boolean; seen: number }>;
 }
 
-test('a table matches a simple model after any sequence of operations', () => {
-  fc.assert(
+test('a table matches a simple model after any sequence of operations', async () => {
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 600, size: 'max' }), (operations) => {
       const table = new SwarmTable(LIMITS);
       const model = new Map<number, ModelSwarm>();

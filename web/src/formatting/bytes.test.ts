@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatBytes, formatRate } from './bytes.ts';
 
 test('formats bytes with three digits and a suitable unit', () => {
@@ -18,8 +18,8 @@ test('formats bytes with three digits and a suitable unit', () => {
   assert.equal(formatRate(1_536), '1.50 KiB/s');
 });
 
-test('keeps every size short', () => {
-  fc.assert(
+test('keeps every size short', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: 0, max: Number.MAX_SAFE_INTEGER, noNaN: true }), (bytes) => {
       assert.match(formatBytes(bytes), /^(\d\.\d\d|\d\d\.\d|\d{1,3}) [KMGTPE]?i?B$/);
     }),

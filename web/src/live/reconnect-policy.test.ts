@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nextAttempt } from './reconnect-policy.ts';
 
 const origins = fc.uniqueArray(fc.constantFrom('', 'http://a', 'http://b', 'http://c', 'http://d'));
@@ -18,8 +18,8 @@ test('takes about a second for the first round, and increases the delays to five
   assert.equal(delays.at(-1), 5_000);
 });
 
-test('tries every member in every round, and keeps the delays within their limits', () => {
-  fc.assert(
+test('tries every member in every round, and keeps the delays within their limits', async () => {
+  await fc.assert(
     fc.property(origins, fc.nat(100_000), fc.double({ min: 0, max: 1, noNaN: true }), (others, first, random) => {
       const round = new Set(others).add('');
       const attempts = Array.from({ length: 2 * (round.size + 1) }, (_, i) =>

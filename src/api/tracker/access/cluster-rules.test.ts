@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MemoryTracker, otherMember } from '../../../../test/harness/memory-tracker.ts';
 import { encodeProfiles } from '../../../cluster/engine/profile-codec.ts';
 import { PROFILES_FILE } from '../../../cluster/engine/profile-file.ts';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MalformedError } from '../wire.ts';
 import { type Frame, IncomingFrames, OutgoingFrames } from './frame-queue.ts';
 
-test('frames survive any division into chunks', () => {
+test('frames survive any division into chunks', async () => {
   const frame = fc.record({ kind: fc.integer({ min: 0, max: 255 }), body: fc.uint8Array({ maxLength: 200 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(frame), fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1 }), (frames, sizes) => {
       const outgoing = new OutgoingFrames();
       const incoming = new IncomingFrames(200);

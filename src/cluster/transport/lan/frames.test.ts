@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FramedConnection } from './frames.ts';
 
 /** A connection whose incoming bytes come from the test, which also sees the outgoing bytes. */
@@ -29,9 +29,9 @@ function connection(maxFrameBytes: number, onFrame: (framed: FramedConnection) =
   return { framed, frames, ended, written, receive };
 }
 
-test('frames arrive whole and in order, however the network splits them', () => {
+test('frames arrive whole and in order, however the network splits them', async () => {
   const frame = fc.record({ kind: fc.nat({ max: 255 }), body: fc.uint8Array({ maxLength: 40_000, size: 'max' }) });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(frame, { maxLength: 8 }),
       fc.array(fc.integer({ min: 1, max: 30_000 }), { minLength: 1, maxLength: 20 }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MAX_CARD_BYTES, MAX_CLUSTER_NAME_BYTES } from '../card.ts';
 import { SALT_BYTES } from '../datagram-seal.ts';
 import { MalformedError } from '../wire.ts';
@@ -37,8 +37,8 @@ const origin = fc.record(
   plain,
 );
 
-test('a member reads every frame that another one encodes', () => {
-  fc.assert(
+test('a member reads every frame that another one encodes', async () => {
+  await fc.assert(
     fc.property(card, origin, incarnation, whole, whole, (card, origin, to, dial, accepted) => {
       const hello = { card, origin, to, dial, accepted };
       const bytes = encodeHello(hello);
@@ -69,7 +69,7 @@ test('the longest card fits in its limit', () => {
   assert.equal(encodeDatagram({ card: longest, body: null }).length, 1 + MAX_CARD_BYTES);
 });
 
-test('refuses any other bytes as malformed, never with another error', () => {
+test('refuses any other bytes as malformed, never with another error', async () => {
   const decoders = [decodeHello, decodeWelcome, decodeRefusal, decodePulse, decodeGoodbye, decodeDatagram];
   const refuse = (bytes: Uint8Array) => {
     for (const decode of decoders) {
@@ -80,8 +80,8 @@ test('refuses any other bytes as malformed, never with another error', () => {
       }
     }
   };
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), refuse));
-  fc.assert(
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), refuse));
+  await fc.assert(
     fc.property(card, origin, incarnation, fc.nat(), fc.nat({ max: 255 }), (card, origin, to, at, value) => {
       const bytes = Uint8Array.from(encodeHello({ card, origin, to, dial: 1, accepted: 2 }));
       bytes[at % bytes.length] = value;

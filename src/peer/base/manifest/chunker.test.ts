@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hashChunk } from './chunker.ts';
 import { chunkScaleFor, chunkSizes, MAX_CHUNK_SCALE, ZEROS } from './manifest.ts';
 import { chunksOf, noise, prose } from './testing/test-data.ts';
@@ -57,7 +57,7 @@ describe('Chunks', () => {
     }
   });
 
-  it('mark every long run of zeros exactly, and no short one', () => {
+  it('mark every long run of zeros exactly, and no short one', async () => {
     const data = Buffer.from(noise(300 * KIB).map((byte) => byte || 1));
     const zeros = fc.oneof(fc.integer({ min: min - 2, max: min + 1 }), fc.nat(300 * KIB));
     const parts = fc.array(fc.tuple(zeros, fc.integer({ min: 1, max: data.length })), { maxLength: 5 });
@@ -74,7 +74,7 @@ describe('Chunks', () => {
         [...parts.map(([zeros]) => zeros), last].filter((length) => length >= min),
       );
     });
-    fc.assert(check);
+    await fc.assert(check);
   });
 
   it('grow with contents above 32 GiB', () => {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { atOnce, inSlices, type Steps } from '../../../runtime/steps.ts';
 import { groupNotCopied } from '../../disk/tree/not-copied.ts';
 import { Recipes } from '../../store/reuse/recipes.ts';
@@ -39,7 +39,7 @@ test('comparing many chunks takes many steps', () => {
     assert.ok(stepsOf(steps) >= LEAST_STEPS);
 });
 
-test('the chunks of a real file never count as too short to use', () => {
+test('the chunks of a real file never count as too short to use', async () => {
   const runs = fc.array(fc.tuple(fc.boolean(), fc.constantFrom(1, 100, 8_191, 8_192, 8_193, 33_000, 131_073)));
   const isUsed = fc.property(runs, (list) => {
     const bytes = Buffer.concat(
@@ -48,7 +48,7 @@ test('the chunks of a real file never count as too short to use', () => {
     const { manifest, info } = testManifest({ a: bytes, b: 'x', c: 'y' });
     assert.ok(atOnce(storedIndex(manifest.bytes, info)));
   });
-  fc.assert(isUsed, { seed: 34 });
+  await fc.assert(isUsed, { seed: 34 });
 });
 
 test('long work lets the event loop run', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SYSTEM_RANDOM } from '../../../runtime/random-source.ts';
 import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
 import { ContentReport } from '../content-report.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { addressesOf, MAX_ADDRESSES, parseTrackerUrl } from './tracker-address.ts';
@@ -43,11 +43,11 @@ test('rejects invalid tracker addresses with a reason', () => {
   for (const text of bad) assert.throws(() => parseTrackerUrl(text), { code: 'INVALID_URL' }, text);
 });
 
-test('parses or rejects arbitrary text without other errors', () => {
+test('parses or rejects arbitrary text without other errors', async () => {
   // The unit 'binary' has the same characters, but takes a second to build its tables.
   const character = fc.oneof(fc.nat(0x7f), fc.nat(0x10ffff)).map((code) => String.fromCodePoint(code));
   const scheme = fc.constantFrom('udp://', 'http://', 'https://', '');
-  fc.assert(
+  await fc.assert(
     fc.property(scheme, fc.string({ unit: character }), (start, rest) => {
       try {
         const { port, path, protocol } = parseTrackerUrl(start + rest);

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { TrackerTiers } from './tracker-tiers.ts';
 
 const tiersOf = (...sizes: number[]) =>
   sizes.map((size, tier) => Array.from({ length: size }, (_, i) => `${tier}.${i}`));
 
-test('keeps the order of tiers and shuffles each one', () => {
-  fc.assert(
+test('keeps the order of tiers and shuffles each one', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.nat({ max: 8 }), { maxLength: 6 }),
-      fc.infiniteStream(fc.nat({ max: 999 })),
+      fc.iterator(fc.nat({ max: 999 }), { minLength: Infinity }),
       (sizes, draws) => {
         const tiers = tiersOf(...sizes);
         const order = new TrackerTiers(tiers, () => draws.next().value / 1000).inOrder();

@@ -3,7 +3,7 @@ import fs, { chmodSync, existsSync, realpathSync, rmSync, writeFileSync } from '
 import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
@@ -171,7 +171,7 @@ test('a chain may be longer than the call stack', () => {
   assert.equal(atOnce(judgeLinks(planned, { top, allowsHidden: true, planned })).size, planned.length);
 });
 
-test('whatever links two versions have, none leads outside', () => {
+test('whatever links two versions have, none leads outside', async () => {
   const names = fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 1, maxLength: 3 });
   const target = fc.array(fc.constantFrom('a', 'b', 'c', '..', '..', '.', ''), { maxLength: 5 });
   const tree = fc.record({
@@ -191,7 +191,7 @@ test('whatever links two versions have, none leads outside', () => {
       assert.ok(end === undefined || namesBelow(top, end), entry);
     }
   });
-  fc.assert(staysInside, { seed: 30, numRuns: 60 });
+  await fc.assert(staysInside, { seed: 30, numRuns: 60 });
 });
 
 test("the user's folder keeps its modes and times, and gets nothing hidden", () => {

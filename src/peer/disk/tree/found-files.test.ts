@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { differentFiles, FoundFilesBuilder, fileIn, filesIn, withFiles } from './found-files.ts';
 import type { FoundFile } from './source.ts';
 
@@ -33,7 +33,7 @@ test('any file can be added, changed and deleted, with the result of a new scan'
   }
 });
 
-test('many changes in one call give the result of a new scan, and only the changed paths differ', () => {
+test('many changes in one call give the result of a new scan, and only the changed paths differ', async () => {
   // The order of UTF-16 differs from that of UTF-8 for the last two.
   const name = fc.constantFrom('a', 'a-b', 'a.b', 'a0', 'ä', '\u{1f600}', '\uff5e');
   const path = fc.array(name, { minLength: 1, maxLength: 3 }).map((names) => `${names.join('/')}.txt`);
@@ -54,7 +54,7 @@ test('many changes in one call give the result of a new scan, and only the chang
       assert.deepEqual(differentFiles(before, found).sort(), different.sort());
     }
   });
-  fc.assert(check);
+  await fc.assert(check);
 });
 
 test('a file differs if only its mode, its inode or one of its times does', () => {

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { missingPrograms } from '../../../../test/harness/programs.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { nowNs } from './found-entries.ts';
@@ -27,7 +27,7 @@ const text = fc.array(line, { maxLength: 4 }).map((lines) => lines.flat(2).join(
 
 test('ignore files leave out what git does, and more only where a pattern has two readings', {
   skip: missingPrograms('git'),
-}, () => {
+}, async () => {
   const top = temporaryFolder();
   const path = makeEntries(join(top, 'work'), ...FOLDERS.flatMap((folder) => NAMES.map((name) => folder + name)));
   const env = { PATH: process.env.PATH, GIT_DIR: join(top, 'git'), GIT_WORK_TREE: path, GIT_CONFIG_SYSTEM: devNull };
@@ -50,5 +50,5 @@ test('ignore files leave out what git does, and more only where a pattern has tw
       [],
     );
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { hasBatchedCalls } from '../../../net/platform.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { ChunkList } from '../../base/manifest/chunk-list.ts';
@@ -49,7 +49,7 @@ async function made(path: string, options: MakeTorrentOptions = {}) {
   return { info, manifest: parseManifest(manifest, info) };
 }
 
-test('a span gives the pieces and the chunks of its bytes, whether or not its holes are skipped', () => {
+test('a span gives the pieces and the chunks of its bytes, whether or not its holes are skipped', async () => {
   const length = fc.oneof(fc.nat(20 * KIB), fc.nat(900 * KIB), fc.constantFrom(8191, 8192, 136 * KIB, 648 * KIB));
   const parts = fc.array(fc.record({ length, kind: fc.constantFrom('data', 'zeros', 'hole') }), { maxLength: 6 });
   const data = noise(900 * KIB);
@@ -85,7 +85,7 @@ test('a span gives the pieces and the chunks of its bytes, whether or not its ho
     for (const { length, hash } of chunksOf(bytes.subarray(end))) list.add(0, length, hash);
     assert.deepEqual(chunksAt(list.finish(), 0), chunksOf(bytes.subarray(from)));
   });
-  fc.assert(check, { numRuns: 200 });
+  await fc.assert(check, { numRuns: 200 });
 });
 
 test('the chunks of a file do not depend on where the batches of the threads end', async () => {

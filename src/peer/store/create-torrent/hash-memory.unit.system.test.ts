@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { serialize } from 'node:v8';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { outsideRuns } from '../../../bittorrent/files/file-runs.ts';
 import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type MadeRecord, madeAs } from './made-record.ts';
 import { MadeRecords } from './made-records.ts';
 
@@ -8,7 +8,7 @@ const FILES = 3;
 /** With the folder, and one beyond the last file. */
 const INDEXES = [-1, 0, 1, 2, FILES];
 
-test('records behave like a map, whatever their identities are', () => {
+test('records behave like a map, whatever their identities are', async () => {
   const number = fc.oneof(
     fc.bigInt(-(2n ** 64n), 2n ** 64n).map(String),
     fc.constantFrom('', '0', '7', '007', '1 2', '8999999999999999999', `${2n ** 63n - 1n}`, `${2n ** 63n}`),
@@ -35,5 +35,5 @@ test('records behave like a map, whatever their identities are', () => {
         assert.deepEqual([records.has(at), records.get(at)], [expected.has(at), expected.get(at)]);
     }
   });
-  fc.assert(check, { numRuns: 300 });
+  await fc.assert(check, { numRuns: 300 });
 });

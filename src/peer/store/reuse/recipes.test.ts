@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pieceBytes } from '../../../bittorrent/content-layout.ts';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import { atOnce } from '../../../runtime/steps.ts';
@@ -27,9 +27,9 @@ function requestsOf(active: ActivePiece, isExact: boolean): [begin: number, leng
 }
 
 describe('Recipes', () => {
-  it('give every piece its bytes, in any order and although pieces are given up', () => {
+  it('give every piece its bytes, in any order and although pieces are given up', async () => {
     const files = fc.array(fc.constantFrom(...KINDS), { minLength: 1, maxLength: 12 });
-    const property = fc.property(files, fc.infiniteStream(fc.nat()), (list, draws) => {
+    const property = fc.property(files, fc.iterator(fc.nat(), { minLength: Infinity }), (list, draws) => {
       const entries = Object.fromEntries(list.map((bytes, i) => [`f${i}`, bytes]));
       const { info, manifest, data } = testManifest(entries, { pieceLength: 2 * BLOCK_BYTES });
       const have = new Bitfield(info.pieceCount);
@@ -60,7 +60,7 @@ describe('Recipes', () => {
         else have.add(piece);
       }
     });
-    fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: 40 });
   });
 
   it('try a guess, then the chunks, and then nothing local', () => {

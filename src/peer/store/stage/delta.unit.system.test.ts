@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { TEST_MTIME_US, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { workFoldersOf } from '../../disk/work-folders/place.ts';

@@ -3,7 +3,7 @@ import { existsSync, linkSync, lstatSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Random } from '../../../runtime/testing/random.ts';
 import { TEST_MTIME_US, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { deleteTree } from '../../disk/work-folders/hidden-tree.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { commonFiles } from '../../../bittorrent/files/compare-tables.ts';
 import { earlierIndex } from '../../../bittorrent/files/file-runs.ts';
 import { tableOf } from '../../../bittorrent/files/table-builder.ts';
@@ -79,14 +79,14 @@ class Path {
     );
 }
 
-test('each file keeps its entry through any series of versions, and nothing stays behind', (t) => {
+test('each file keeps its entry through any series of versions, and nothing stays behind', async (t) => {
   const change = fc.record({
     at: fc.nat(700),
     removed: fc.nat(150),
     added: fc.nat(150),
     kind: fc.constantFrom('move', 'pad', 'new'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 1, maxLength: 12 }), (changes) => {
       const path = new Path(t);
       path.publish(numbered(700));

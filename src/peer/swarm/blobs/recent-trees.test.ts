@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
 import { buildTree, copyKnown, knownBlocks } from './block-tree.ts';

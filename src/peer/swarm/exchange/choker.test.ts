@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Choker, type ChokerPeer, NEW_PEER_MS, OPTIMISTIC_MS } from './choker.ts';
 
 const peer = (key: string, downSpeed: number, more: Partial<ChokerPeer<string>> = {}): ChokerPeer<string> => ({
@@ -58,7 +58,7 @@ describe('The choker', () => {
     assert.ok(Math.abs(fresh / draws - 0.75) < 0.02, `${fresh} of ${draws}`);
   });
 
-  it('fills its slots with interested peers, and gives equal decisions for equal input', () => {
+  it('fills its slots with interested peers, and gives equal decisions for equal input', async () => {
     const any = fc.record({
       key: fc.integer(),
       interested: fc.boolean(),
@@ -68,7 +68,7 @@ describe('The choker', () => {
     });
     const peers = fc.uniqueArray(any, { selector: ({ key }) => key, maxLength: 12 });
     const steps = fc.array(fc.tuple(fc.nat(20_000), fc.boolean(), peers), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 5 }),
         fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BURST_MS, LEAST_BURST_BYTES, RateLimiter } from './rate-limiter.ts';
 import { SPEED_WINDOW_MS, SpeedMeter } from './speed-meter.ts';
 
 describe('The rate limiter', () => {
-  it('never passes more than its rate plus one burst and one block', () => {
-    fc.assert(
+  it('never passes more than its rate plus one burst and one block', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 1e7 }),
         fc.array(fc.tuple(fc.nat(500), fc.integer({ min: 1, max: 100_000 }))),
@@ -27,8 +27,8 @@ describe('The rate limiter', () => {
     );
   });
 
-  it('passes its full rate if the caller waits as long as it says', () => {
-    fc.assert(
+  it('passes its full rate if the caller waits as long as it says', async () => {
+    await fc.assert(
       // Shorter blocks would take up to 100 million turns.
       fc.property(fc.integer({ min: 1000, max: 1e7 }), fc.integer({ min: 256, max: 16_384 }), (rate, block) => {
         const limiter = new RateLimiter(rate, 0);
@@ -71,8 +71,8 @@ describe('The rate limiter', () => {
 });
 
 describe('The speed meter', () => {
-  it('measures the speed of steady traffic', () => {
-    fc.assert(
+  it('measures the speed of steady traffic', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 300 }),
         fc.integer({ min: 1, max: 1e6 }),

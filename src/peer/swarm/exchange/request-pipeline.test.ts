@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MAX_PIECE_LENGTH } from '../../../bittorrent/content-layout.ts';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import {
@@ -84,8 +84,8 @@ describe('The upload queue', () => {
     assert.deepEqual(queue.takeRun(1e9, 6 * BLOCK_BYTES), []);
   });
 
-  it('limits the length of a run, but returns at least one request and loses none', () => {
-    fc.assert(
+  it('limits the length of a run, but returns at least one request and loses none', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(2), fc.nat(5)), { maxLength: 30 }), fc.nat(5), (list, blocks) => {
         const queue = new UploadQueue();
         const unique = new Set<string>();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type ExchangedPeer,
   encodePeerExchange,
@@ -59,9 +59,9 @@ test('lists at most fifty peers of each kind and leaves the others for later mes
   assert.deepEqual(ports(sender.next(3 * MINUTE, peers(61, 121), RECEIVER)?.dropped), ports(peers(51, 61)));
 });
 
-test('lets the receiver work out who is connected, whatever sequence of changes came before', () => {
+test('lets the receiver work out who is connected, whatever sequence of changes came before', async () => {
   const connections = fc.array(fc.uniqueArray(fc.integer({ min: 1, max: 150 }), { maxLength: 120 }), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(connections, (history) => {
       const sender = new PexSender();
       const known = new Set<number>();

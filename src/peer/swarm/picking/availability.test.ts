@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Bitfield } from '../../base/bitfield.ts';
 import { Availability, NO_PIECE } from './availability.ts';
 
@@ -16,13 +16,13 @@ function draws(seed: number): () => number {
 }
 
 describe('Availability', () => {
-  it('returns a rarest open piece of a peer after any changes', () => {
+  it('returns a rarest open piece of a peer after any changes', async () => {
     const piece = fc.nat(PIECES - 1);
     const change = fc.oneof(
       fc.tuple(fc.constantFrom('open', 'close', 'add', 'remove'), piece),
       fc.tuple(fc.constantFrom('complete', 'incomplete'), fc.constant(0)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 200 }), fc.uniqueArray(piece), fc.nat(), (changes, held, seed) => {
         const availability = new Availability(PIECES, draws(seed));
         const peers = new Array(PIECES).fill(0);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import { Blame, MAX_SUSPECT_BLOCKS } from './blame.ts';
 
@@ -11,9 +11,9 @@ describe('Blame', () => {
     assert.deepEqual(blame().wrong(0, new Uint8Array(40_000), ['a', 'a', 'a']), ['a']);
   });
 
-  it('falls only on peers whose blocks differ from the correct ones, once the piece is correct', () => {
+  it('falls only on peers whose blocks differ from the correct ones, once the piece is correct', async () => {
     const blocks = 4;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: blocks, maxLength: blocks }),
         fc.nat(14),

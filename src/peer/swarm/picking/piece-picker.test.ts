@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { layOut } from '../../../bittorrent/content-layout.ts';
 import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { BLOCK_BYTES, type Block } from '../../../bittorrent/peer-wire.ts';
@@ -244,13 +244,13 @@ describe('The picker', () => {
     assert.equal(picker.makeRoom(blocked, speedOf), undefined, 'the others are fast');
   });
 
-  it('finishes every download with all pieces complete, whatever the peers do', () => {
+  it('finishes every download with all pieces complete, whatever the peers do', async () => {
     const event = fc.record({
       peer: fc.integer({ min: 1, max: 4 }),
       what: fc.constantFrom('pick', 'send', 'drop', 'send', 'send'),
       bytes: fc.nat(6 * BLOCK_BYTES),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(event, { maxLength: 150 }),
         fc.integer({ min: 1, max: 3 }),
@@ -345,12 +345,12 @@ describe('An active piece', () => {
 });
 
 describe('The pieces of a peer', () => {
-  it('count while it is connected, and make it interesting while we need any of them', () => {
+  it('count while it is connected, and make it interesting while we need any of them', async () => {
     const change = fc.oneof(
       fc.tuple(fc.constantFrom('add', 'remove'), fc.nat(5)),
       fc.tuple(fc.constantFrom('set', 'full', 'clear'), fc.nat(63)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 30 }), (changes) => {
         const picker = pickerOf(6, { have: some(6, 1, 2) });
         const remote = new RemotePieces(6, picker);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AddressFamily } from '../../../net/address.ts';
 import { endpointHost, endpointPort, writeEndpoint } from '../../../net/linux/socket-address.ts';
 import { DatagramSlots, ENDPOINT_BYTES } from '../../../net/udp/datagram-slots.ts';
@@ -19,8 +19,8 @@ const HEAD_BYTES = 4;
 
 describe('a bundle of datagrams', () => {
   for (const family of [4, 6] as const) {
-    test(`keeps IPv${family} datagrams in order, with their endpoints and tags`, () => {
-      fc.assert(
+    test(`keeps IPv${family} datagrams in order, with their endpoints and tags`, async () => {
+      await fc.assert(
         fc.property(fc.array(datagram(family, RECEIVE_STRIDE), { maxLength: BATCH_SLOTS }), (datagrams) => {
           const bundle = write(new BundleWriter(KIND_DATAGRAMS, family), datagrams);
           assert.deepEqual([bundle[0], bundle[1], bundleCount(bundle)], [KIND_DATAGRAMS, family, datagrams.length]);
@@ -30,9 +30,9 @@ describe('a bundle of datagrams', () => {
     });
   }
 
-  test('has a stamp only if it was given one, and the same datagrams with it', () => {
+  test('has a stamp only if it was given one, and the same datagrams with it', async () => {
     const stamp = { run: 1, term: -2, way: 3 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(datagram(6, 200), { maxLength: BATCH_SLOTS }), (datagrams) => {
         const writer = new BundleWriter(KIND_DATAGRAMS, 6);
         const plain = new BundleReader(write(writer, datagrams));
@@ -70,10 +70,10 @@ describe('a bundle of datagrams', () => {
     assert.equal(second.buffer.byteLength, second.length);
   });
 
-  test('yields whole datagrams or a RangeError if it is damaged', () => {
+  test('yields whole datagrams or a RangeError if it is damaged', async () => {
     const damage = fc.record({ cut: fc.nat(), at: fc.nat(), byte: fc.nat(255) });
     const datagrams = fc.array(datagram(4, 100), { minLength: 1, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(datagrams, damage, (sent, { cut, at, byte }) => {
         const bundle = write(new BundleWriter(KIND_DATAGRAMS, 4), sent);
         bundle[at % bundle.length] = byte;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   decodeOutcome,
   decodeRequest,
@@ -38,8 +38,8 @@ const requests: fc.Arbitrary<ForwardedRequest> = fc.oneof(
 );
 
 describe('messages between instances about clients', () => {
-  test('a request is decoded as it was encoded, including a raw query string', () => {
-    fc.assert(
+  test('a request is decoded as it was encoded, including a raw query string', async () => {
+    await fc.assert(
       fc.property(id, requests, (id, request) => {
         const message = encodeRequest(id, request);
         assert.equal(message[0], KIND_REQUEST);
@@ -48,8 +48,8 @@ describe('messages between instances about clients', () => {
     );
   });
 
-  test('an outcome is decoded as it was encoded', () => {
-    fc.assert(
+  test('an outcome is decoded as it was encoded', async () => {
+    await fc.assert(
       fc.property(id, fc.nat(0xffff), fc.uint8Array(), (id, status, body) => {
         const message = encodeOutcome(id, { status, body });
         assert.equal(message[0], KIND_OUTCOME);

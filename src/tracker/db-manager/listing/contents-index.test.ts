@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Content, type ContentsSort, contentNumbers } from '../../base/content.ts';
 import type { ContentsOrder } from '../../base/content-queries.ts';
 import { ContentsIndex, type IndexQuery } from './contents-index.ts';
@@ -94,8 +94,8 @@ const order = fc.constantFrom<ContentsOrder>('asc', 'desc');
 const search = fc.oneof(fc.constantFrom('', 'deb', 'AB', 'abcdef', 'abcdef3', 'ü', ' ', 'lines', '0000', 'İ'), name);
 
 describe('the contents index', () => {
-  test('returns each match once and in order, whatever the page size', () => {
-    fc.assert(
+  test('returns each match once and in order, whatever the page size', async () => {
+    await fc.assert(
       fc.property(contents, search, sort, order, fc.integer({ min: 1, max: 7 }), (all, text, by, direction, limit) => {
         const index = indexOf(all);
         const expected = model(all, text, by, direction);
@@ -106,8 +106,8 @@ describe('the contents index', () => {
     );
   });
 
-  test('continues after a content that has changed or disappeared', () => {
-    fc.assert(
+  test('continues after a content that has changed or disappeared', async () => {
+    await fc.assert(
       fc.property(contents, contents, sort, order, (before, now, by, direction) => {
         const query = { search: '', sort: by, order: direction };
         const { next, sha1s } = indexOf(before).query({ ...query, limit: 2, after: undefined });

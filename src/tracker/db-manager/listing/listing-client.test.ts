@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { contentNumbers } from '../../base/content.ts';
 import { ContentsReader } from '../tables/contents-reader.ts';

@@ -3,7 +3,7 @@ import { copyFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, it, type TestContext } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { damagePage, smallDisk, temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { BatchWriter, FLAG_COMPLETED, FLAG_IPV6, OP_ADMISSION_ADD, OP_ANNOUNCE } from '../../base/log/operations.ts';
 import { TrackerDatabase } from './database.ts';
@@ -21,10 +21,10 @@ function open(t: TestContext): { path: string; db: TrackerDatabase } {
 }
 
 describe('TrackerDatabase', () => {
-  it('matches a simple model for any operations, however their batches are grouped', () => {
+  it('matches a simple model for any operations, however their batches are grouped', async () => {
     const folder = temporaryFolder();
     let run = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(history, fc.array(fc.boolean(), { minLength: 8, maxLength: 8 }), (list, cuts) => {
         const batches = toBatches(list);
         const model = new TablesModel();

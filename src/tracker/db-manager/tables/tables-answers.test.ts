@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PATH_KEY_BYTES, unsignedPublication } from '../../../bittorrent/publication.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';

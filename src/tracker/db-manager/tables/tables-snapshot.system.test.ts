@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { damagePage, smallDisk, temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { ContentsReader } from './contents-reader.ts';
 import { TrackerDatabase } from './database.ts';
@@ -30,10 +30,10 @@ function snapshotOf(t: TestContext, index: number, peers: number): string {
 }
 
 describe('a snapshot of the tables', () => {
-  it('replaces any tables with those that it contains', () => {
+  it('replaces any tables with those that it contains', async () => {
     const folder = temporaryFolder();
     let run = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(history, history, (ours, others) => {
         const names = ['ours', 'others', 'snapshot'].map((name) => join(folder, `${run}-${name}`));
         run++;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { cellValue, columnStart, layOutPieces, piecesAt } from './piece-grid.ts';
 
 const layouts = fc.record({
@@ -10,8 +10,8 @@ const layouts = fc.record({
   density: fc.constantFrom(1, 1.25, 2, 3),
 });
 
-test('gives every piece a place within the canvas', () => {
-  fc.assert(
+test('gives every piece a place within the canvas', async () => {
+  await fc.assert(
     fc.property(layouts, ({ pieces, width, height, density }) => {
       const grid = layOutPieces(pieces, width, height, density);
       assert.ok(grid.columns * grid.rows * grid.piecesPerCell >= pieces);
@@ -23,8 +23,8 @@ test('gives every piece a place within the canvas', () => {
   );
 });
 
-test('finds the pieces that are drawn at a point', () => {
-  fc.assert(
+test('finds the pieces that are drawn at a point', async () => {
+  await fc.assert(
     fc.property(layouts, fc.double({ min: 0, max: 1, noNaN: true }), ({ pieces, width, height, density }, share) => {
       const grid = layOutPieces(pieces, width, height, density);
       const piece = Math.min(pieces - 1, Math.floor(share * pieces));

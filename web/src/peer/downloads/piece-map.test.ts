@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as api from '../../../../src/api/peer/peer-schemas.ts';
 import { PIECE_ACTIVE, PIECE_HERE, PieceMap } from './piece-map.ts';
 
@@ -25,10 +25,10 @@ test('counts complete, active, missing and unavailable pieces', () => {
   assert.equal(mapOf().summary().total, 0);
 });
 
-test('applies changes to the map and the summary, and ignores values beyond its end', () => {
+test('applies changes to the map and the summary, and ignores values beyond its end', async () => {
   const byte = fc.constantFrom(0, 1, 5, PIECE_ACTIVE, PIECE_HERE);
   const runs = fc.array(fc.tuple(fc.nat(12), fc.array(byte, { maxLength: 8 })), { maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(byte, { maxLength: 10 }), runs, (bytes, changes) => {
       const map = mapOf(...bytes);
       const expected = [...bytes];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { rowsInView } from './rows-in-view.ts';
 
 test('returns the visible rows and a few on both sides', () => {
@@ -10,13 +10,13 @@ test('returns the visible rows and a few on both sides', () => {
   assert.deepEqual(rowsInView(0, 50, 200, 1_000), { first: 0, end: 0 });
 });
 
-test('includes every visible row at every scroll position, and never many more', () => {
+test('includes every visible row at every scroll position, and never many more', async () => {
   const places = fc.record({
     count: fc.nat(10_000),
     top: fc.integer({ min: -700_000, max: 3_000 }),
     height: fc.integer({ min: 100, max: 2_000 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(places, ({ count, top, height }) => {
       const { first, end } = rowsInView(count, 64, top, height);
       assert.ok(first >= 0 && first <= end && end <= count);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MARK } from '../../../../src/peer/control/limits.ts';
 import { FileTree, type TreeNode } from './file-tree.ts';
 import { selectionOf } from './selection.ts';
@@ -43,10 +43,10 @@ test('ticks cover later files only where the user has clicked a folder', () => {
   assert.deepEqual(ticksOf(tree).sort(), ['+a/x', '+b/log', '+c/x', '-a']);
 });
 
-test('after any clicks, the ticks lead to exactly the ticked files', () => {
+test('after any clicks, the ticks lead to exactly the ticked files', async () => {
   const paths = ['a', 'b/a', 'b/b', 'b/c/a', 'b/c/b', 'c/a/a', 'd/a'];
   const starts = fc.array(fc.boolean(), { minLength: paths.length, maxLength: paths.length });
-  fc.assert(
+  await fc.assert(
     fc.property(starts, fc.array(fc.tuple(fc.nat(), fc.boolean())), (isOut, clicks) => {
       const tree = treeOf(Object.fromEntries(paths.map((path, at) => [path, isOut[at] ? MARK.unticked : 0])));
       const nodes = nodesOf(tree.root);

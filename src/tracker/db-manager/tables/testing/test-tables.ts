@@ -1,5 +1,5 @@
 import { DatabaseSync } from 'node:sqlite';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PATH_KEY_BYTES, unsignedPublication } from '../../../../bittorrent/publication.ts';
 import {
   BatchWriter,

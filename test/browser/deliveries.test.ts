@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
+import { generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { confirmEveryCode } from '../../src/peer/control/testing/confirm-codes.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
 import { Classroom } from './classroom.ts';
@@ -18,10 +20,10 @@ const click = (page: Page, name: string) => page.getByRole('button', { name, exa
 const open = (page: Page, name: string) => card(page, 'Room').getByRole('link', { name }).click();
 
 test('the pages tell the truth about an exam', { skip: browserMissing }, async (t) => {
-  await using room = await Classroom.open(['lab', 'lab']);
+  await using room = await Classroom.open(['lab', 'lab'], generateMemberKey());
   await using browser = await TestBrowser.start();
   const { teacher } = room;
-  const [punctual, late] = room.pupils;
+  const [, late] = room.pupils;
   const read = (name: string) => readFile(room.path(name));
   await room.write('teacher/exam/questions', 100);
   await room.write('teacher/exam/sheet', 10);
@@ -32,7 +34,6 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
       await late.peer.close();
       await click(page, 'Send to lab');
       await sendPath(page, 'exam');
-      await room.accept([punctual]);
       await see(page, 'Room', '1 of 2 has it');
       await see(page, 'Room', /Machines that are off get it until \d/);
       await tile(page, 'pc-02', /No answer|Off/).waitFor();
@@ -41,10 +42,6 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
       const written = await readFile(sheet);
       await room.write('teacher/exam/questions', 200);
       await sendCorrection(page);
-      await browser.visit(await room.pagesOf(punctual), {}, async (asked) => {
-        await see(asked, 'Waiting for you', 'Your edits stay');
-        await room.accept([punctual]);
-      });
       await openTile(page, 'pc-01', 'kept 1 edited file in place');
       await click(page, 'Close');
       assert.deepEqual(await readFile(sheet), written);
@@ -66,10 +63,57 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
       await see(page, 'On this machine', /^Sending$/);
       await assertAccessibleIn(page, VIEWS);
       await room.restart(late);
-      await room.accept([late]);
       await see(page, 'On this machine', /^Sent$/);
       await see(page, 'Room', '2 of 2 have it');
       assert.deepEqual(await read('pc-02/Downloads/from-teacher/exam/questions'), await read('teacher/exam/questions'));
+    });
+
+    await t.test('the teacher ends the delivery, and starts counting anew', async () => {
+      await endDelivery(page);
+      await see(page, 'Room', 'The delivery has ended');
+      await click(page, 'Send to lab');
+      await sendPath(page, 'exam', 'A new class');
+      await see(page, 'Room', '0 of 2 have handed in');
+    });
+  });
+});
+
+test('without a key, the sender confirms each code, and the recipient accepts', { skip: browserMissing }, async (t) => {
+  await using room = await Classroom.open(['lab', 'lab']);
+  await using browser = await TestBrowser.start();
+  const { teacher } = room;
+  const [punctual, late] = room.pupils;
+  await room.write('teacher/exam/questions', 100);
+  teacher.stopConfirming();
+
+  await browser.visit(await room.pagesOf(teacher), {}, async (page) => {
+    await t.test('a machine learns of the files only after its code is confirmed', async () => {
+      await see(page, 'Room', '2 on');
+      await click(page, 'Send to lab');
+      await sendPath(page, 'exam');
+      const { code } = await waitFor('a code', () => punctual.service.status.codes.incoming[0]);
+      await see(page, 'Compare the code', code);
+      await browser.visit(await room.pagesOf(punctual), {}, (pupil) => see(pupil, 'Tell the sender this code', code));
+      await tile(page, 'pc-01', 'Confirm').waitFor();
+      await assertAccessibleIn(page, VIEWS);
+      await click(page, 'Confirm the code of pc-01');
+      await room.accept([punctual]);
+      await see(page, 'Room', '1 of 2 has it');
+      assert.deepEqual([late.service.offers, late.peer.contents], [[], []]);
+      await click(page, 'Confirm the code of pc-02');
+      await room.accept([late]);
+      await see(page, 'Room', '2 of 2 have it');
+    });
+
+    confirmEveryCode(teacher.peer);
+    await t.test('a correction says that edits stay', async () => {
+      await room.write('teacher/exam/questions', 200);
+      await sendCorrection(page);
+      await browser.visit(await room.pagesOf(punctual), {}, (asked) =>
+        see(asked, 'Waiting for you', 'Your edits stay'),
+      );
+      await room.accept([punctual, late]);
+      await see(page, 'Room', '2 of 2 have it');
     });
 
     await t.test('an answer that nobody has accepted is missing on both sides', async () => {
@@ -89,14 +133,6 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
       });
       await tile(page, 'pc-02', 'To accept').waitFor();
       await assertAccessibleIn(page, VIEWS);
-    });
-
-    await t.test('the teacher ends the delivery, and starts counting anew', async () => {
-      await endDelivery(page);
-      await see(page, 'Room', 'The delivery has ended');
-      await click(page, 'Send to lab');
-      await sendPath(page, 'exam', 'A new class');
-      await see(page, 'Room', '0 of 2 have handed in');
     });
 
     await t.test('an upload offers no correction, and its delivery can be ended', async () => {

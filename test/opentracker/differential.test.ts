@@ -169,7 +169,7 @@ describe('next to opentracker', { skip: missingPrograms('opentracker'), concurre
     // This path is not HTTP, so only a request that needs no HTTP server is answered.
     const isPlausible = (oddities: readonly Oddity[]) =>
       !oddities.some(({ sent }) => sent.path === '/announce ' || sent.headers === '');
-    const generated = fc.sample(combination.filter(isPlausible), COMBINATIONS);
+    const generated = await fc.sample(combination.filter(isPlausible), { numRuns: COMBINATIONS });
     const problems = [];
     for (const oddities of [[], ...ODDITIES.map((oddity) => [oddity]), ...generated])
       problems.push(await problemOf(oddities));
@@ -186,7 +186,7 @@ describe('next to opentracker', { skip: missingPrograms('opentracker'), concurre
       tail: fc.constantFrom('', '\0\0', '\x02\x09/announce', '\x02\xff/a', '\xff'.repeat(40), '\0'.repeat(3_000)),
     });
     const problems = [];
-    for (const { tail, ...announce } of fc.sample(announces, UDP_ANNOUNCES)) {
+    for (const { tail, ...announce } of await fc.sample(announces, { numRuns: UDP_ANNOUNCES })) {
       const infoHash = unused.pop()!;
       const [their, our] = await both(async (side) => {
         await side.populate(infoHash);

@@ -29,7 +29,7 @@ export async function runMainCommands(installation: Installation): Promise<void>
   const up = await startUp(user);
   await transferFile(user);
   await startPeer(user);
-  await stopUp(user, up);
+  await stopUp(up);
 }
 
 /**
@@ -51,7 +51,7 @@ export async function runEveryCommand(installation: Installation): Promise<void>
   await announceContents(up.clientPort, contents);
   await administerTracker(user, new TrackerApi(up));
   await user.ask('backup', user.path('backup'));
-  await stopUp(user, up);
+  await stopUp(up);
   await restoreCluster(user, contents[0]);
 
   const missing = COMMAND_NAMES.filter((name) => !user.called.has(name));
@@ -136,7 +136,7 @@ async function startUp(user: User): Promise<SwarmkeeperInstance> {
   return up;
 }
 
-async function stopUp({ installation }: User, up: SwarmkeeperInstance): Promise<void> {
+async function stopUp(up: SwarmkeeperInstance): Promise<void> {
   const { code, stderr } = await up.stop();
   assert.equal(code, 0, stderr);
   const logged = (stderr.match(/.+/g) ?? []).map((line) => (line.startsWith('{') ? JSON.parse(line).msg : line));

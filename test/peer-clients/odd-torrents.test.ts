@@ -50,7 +50,7 @@ function readByLibtorrent(torrents: readonly Buffer[]): (Reading | null)[] {
   return JSON.parse(execFileSync(SYSTEM_PYTHON, [script], { input, encoding: 'utf8', maxBuffer: 64 * MIB }));
 }
 
-test('torrents that libtorrent reads have the same info-hash, and their files the same bytes', { skip }, () => {
+test('torrents that libtorrent reads have the same info-hash, and their files the same bytes', { skip }, async () => {
   const anyName = fc.constantFrom(
     ...['a', 'A', 'b.txt', '', '.', '...', ' ', '/', '/etc', 'a/b', 'a//', '../../x', 'a\\b', 'C:\\x', 'a\0b', '\n'],
     ...['nul', 'caf\xe9', '\xe2\x80\xaeexe', 'x'.repeat(300), '_____padding_file_0'],
@@ -91,7 +91,7 @@ test('torrents that libtorrent reads have the same info-hash, and their files th
     .map(([{ text, length }, called, fields, pieceLength, after]) =>
       Buffer.concat([torrentOf(text + name(called) + fields, new Uint8Array(length), pieceLength), Buffer.from(after)]),
     );
-  const torrents = fc.sample(torrent, 2_000);
+  const torrents = await fc.sample(torrent, { numRuns: 2_000 });
 
   const readings = readByLibtorrent(torrents);
   assert.ok(readings.filter(Boolean).length > torrents.length / 2, 'libtorrent reads most of them');

@@ -142,7 +142,7 @@ for (const [use, optionsOf] of Object.entries(USES)) {
       fc.array(version, { minLength: 6, maxLength: 6 }),
     );
     let padded = 0;
-    for (const [first, versions] of fc.sample(history, { numRuns: RUNS, seed: 80 })) {
+    for (const [first, versions] of await fc.sample(history, { numRuns: RUNS, seed: 80 })) {
       const tree = new Tree();
       for (const each of first) tree.apply(each);
       const [formerRecords, presentRecords] = [temporaryFolder(), temporaryFolder()];

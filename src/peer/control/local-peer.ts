@@ -8,6 +8,7 @@ import type { ChunkPage } from '../store/database.ts';
 import { AwaitedNames } from './awaited-names.ts';
 import { contentHandle, pathOf, sharedContent } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
+import type { HandOutChoices } from './deliveries/delivered-hand-outs.ts';
 import { type Confirming, Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
 import type { TryOptions } from './deliveries/delivery-tries.ts';
@@ -61,7 +62,7 @@ export interface LocalPeerOptions extends WebDownloadsOptions {
   readonly release?: () => Promise<void>;
 }
 
-export type LocalSendOptions = SendOptions & TryOptions & Confirming;
+export type LocalSendOptions = SendOptions & TryOptions & Confirming & Pick<HandOutChoices, 'answeredItem'>;
 
 export class LocalPeer implements PeerControl {
   readonly deliveries: Deliveries;
@@ -108,10 +109,10 @@ export class LocalPeer implements PeerControl {
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
     const { exclude, followLinks, onFound, onProgress, signal } = options;
-    const { confirm, confirmations, update, keepEdits, keepOthers } = options;
+    const { confirm, confirmations, update, keepEdits, keepOthers, answeredItem } = options;
     const { leaveOutChanging, steady, lastTry } = options;
     const hashing = { exclude, followLinks, onFound, onProgress, signal, leaveOutChanging, steady };
-    const sent = { to, confirm, confirmations, update, keepEdits, keepOthers, lastTry };
+    const sent = { to, confirm, confirmations, update, keepEdits, keepOthers, answeredItem, lastTry };
     const { magnet: _, ...content } = await this.#share(path, { ...hashing, ...sent });
     return { ...content, ...this.#delivery(content.sha1) };
   }

@@ -119,7 +119,7 @@ for (const way of WAYS) {
   });
 }
 
-for (const seed of fc.sample(fc.noBias(fc.nat()), 6)) {
+for (const seed of await fc.sample(fc.noBias(fc.nat()), { numRuns: 6 })) {
   test(`through random delays, broken connections, relays and elections, the last acknowledged announce of a peer counts (seed ${seed})`, async (t) => {
     const cluster = new TestCluster(t);
     const links = new SlowLinks(cluster);

@@ -220,7 +220,7 @@ for (const way of ['UDP', 'HTTP'] as const) {
   test(`through random stalls and elections, each announce by ${way} is answered once, and the last one of a peer counts`, async (t) => {
     const cluster = new TestCluster(t);
     const { instances } = cluster;
-    const random = new Random(fc.sample(fc.noBias(fc.nat()), 1)[0]);
+    const random = new Random((await fc.sample(fc.noBias(fc.nat()), { numRuns: 1 }))[0]);
     const below = (count: number) => random.integer(0, count - 1);
     const clients = instances.map((instance) => ({ client: new Client(cluster, way, instance), sent: [] as number[] }));
     const listed = new Set<number>();

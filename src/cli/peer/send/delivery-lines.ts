@@ -1,8 +1,8 @@
 // What `list`, `stop` and `remove` say about deliveries, and about what other machines have handed in.
 
-import { isAbsentId } from '../../../peer/base/absent-id.ts';
 import { pathOf } from '../../../peer/control/completion.ts';
 import type { HandInCount } from '../../../peer/control/deliveries/hand-in-counts.ts';
+import { isRemembered } from '../../../peer/control/deliveries/is-remembered.ts';
 import type { ContentStatus, DeliverySummary } from '../../../peer/control/peer-control.ts';
 import { localMinute } from '../../../runtime/text/local-time.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
@@ -51,8 +51,7 @@ export function deliveryLines(content: ContentStatus): string[] {
   if (!delivery) return [];
   const remarks = delivery.remarks.map(({ name, text }) => ({ name, reason: text }));
   if (isEverywhere(delivery) && remarks.length === 0) return [];
-  const hint =
-    delivery.state === 'open' && delivery.missing.some(({ id }) => isAbsentId(id)) ? [`  ${FORGET_HINT}`] : [];
+  const hint = delivery.state === 'open' && delivery.missing.some(isRemembered) ? [`  ${FORGET_HINT}`] : [];
   const heading = `${shownPath(pathOf(content))}: ${countText(delivery)}${outlook(delivery)}`;
   return [heading, ...byReason([...delivery.missing, ...remarks]), ...hint];
 }

@@ -1,7 +1,8 @@
 // What `send` and `share --to` print about their machines. They print when a delivery has changed, and when a machine
 // has been silent for long enough to name it.
 
-import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
+import { everywhere, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
+import { isRemembered } from '../../../peer/control/deliveries/is-remembered.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
 import { Emitter } from '../../../runtime/emitter.ts';

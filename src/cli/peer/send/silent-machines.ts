@@ -1,6 +1,7 @@
 // A command with --background waits a moment for its machines, so that it can name a mistyped one.
 
-import { isRemembered, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
+import { NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
+import { isRemembered } from '../../../peer/control/deliveries/is-remembered.ts';
 import { isCalled } from '../../../peer/control/machine-names.ts';
 import type { Delivery, MachineStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';

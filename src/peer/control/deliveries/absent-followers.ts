@@ -5,7 +5,7 @@ import { upgradeAdvice } from '../../base/protocol.ts';
 import { absentOf, type Likeness } from '../../discovery/machine-ids.ts';
 import type { ForeignMember } from '../../paths/versions/foreign-members.ts';
 import type { FollowerStatus, MachineStatus } from '../peer-control.ts';
-import { isRemembered } from './delivery-wait.ts';
+import { isRemembered } from './is-remembered.ts';
 
 /** Returns the machines that were asked to follow, and that no follower stands for. */
 export function absentFollowers(

@@ -6,7 +6,8 @@ import type { Recipient } from '../../sending/recipient-row.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import { isAddress, shownTarget } from '../../sending/targets.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
-import { hasAllBytes, isRemembered } from './delivery-wait.ts';
+import { hasAllBytes } from './delivery-wait.ts';
+import { isRemembered } from './is-remembered.ts';
 
 export function statusOfRow({ host, reason, ...machine }: Recipient): MachineStatus {
   const state = machine.state === 'done' && isIncomplete(machine) ? 'incomplete' : machine.state;

@@ -5,7 +5,6 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
-import { isAbsentId } from '../../base/absent-id.ts';
 import { lacksInWords } from '../../base/lacks.ts';
 import { STALL_MS } from '../../content/stall.ts';
 import type { Delivery, MachineStatus, WaitOptions } from '../peer-control.ts';
@@ -35,14 +34,6 @@ export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> e
     this.missing = missing;
     this.total = total;
   }
-}
-
-/**
- * Returns true for a machine that is listed only because it was seen in an earlier run. Once it answers, it gets
- * another id.
- */
-export function isRemembered({ id }: Pick<MachineStatus, 'id'>): boolean {
-  return isAbsentId(id);
 }
 
 /** Returns whether a machine has all that the delivery contains, as far as its disk can store it. */

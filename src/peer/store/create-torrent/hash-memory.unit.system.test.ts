@@ -210,7 +210,7 @@ test('a running watcher makes the same versions as one that restarts for each', 
   for (let number = 0; number < MANY_FILES; number++) write(nameOf(number), number % 7 === 0 ? 0 : number);
   const running = new HashMemory(`${records}-running`, scope);
   const change = fc.tuple(fc.nat(MANY_FILES + 200), fc.constantFrom(-1, 0, 1, 100, 40_000), fc.boolean());
-  for (const changes of fc.sample(fc.array(change, { maxLength: 4 }), { numRuns: 12, seed: 1 })) {
+  for (const changes of await fc.sample(fc.array(change, { maxLength: 4 }), { numRuns: 12, seed: 1 })) {
     for (const [number, length, isExecutable] of changes) {
       rmSync(join(path, nameOf(number)), { force: true });
       if (length >= 0) write(nameOf(number), length);

@@ -48,8 +48,8 @@ describe('a bundle of datagrams', () => {
     );
   });
 
-  test('can be read at any byte offset of a buffer', () => {
-    const datagrams = fc.sample(datagram(6, 200), 5);
+  test('can be read at any byte offset of a buffer', async () => {
+    const datagrams = await fc.sample(datagram(6, 200), { numRuns: 5 });
     const bundle = write(new BundleWriter(KIND_REPLIES, 6), datagrams);
     for (let offset = 0; offset < 8; offset++) {
       const moved = new Uint8Array(bundle.length + 8).subarray(offset, offset + bundle.length);
@@ -58,10 +58,10 @@ describe('a bundle of datagrams', () => {
     }
   });
 
-  test('does not leak data into the next bundle, whatever its size', () => {
+  test('does not leak data into the next bundle, whatever its size', async () => {
     const writer = new BundleWriter(KIND_DATAGRAMS, 4);
-    const many = fc.sample(datagram(4, RECEIVE_STRIDE), BATCH_SLOTS);
-    const [one] = fc.sample(datagram(4, 20), 1);
+    const many = await fc.sample(datagram(4, RECEIVE_STRIDE), { numRuns: BATCH_SLOTS });
+    const [one] = await fc.sample(datagram(4, 20), { numRuns: 1 });
     const first = write(writer, many);
     const second = write(writer, [one]);
     assert.deepEqual([writer.count, writer.bytes], [0, HEAD_BYTES]);
@@ -87,8 +87,8 @@ describe('a bundle of datagrams', () => {
     );
   });
 
-  test('yields the datagrams before the cut if it is truncated', () => {
-    const sent = fc.sample(datagram(4, 100), 3);
+  test('yields the datagrams before the cut if it is truncated', async () => {
+    const sent = await fc.sample(datagram(4, 100), { numRuns: 3 });
     const bundle = write(new BundleWriter(KIND_DATAGRAMS, 4), sent);
     const reader = new BundleReader(bundle.slice(0, -4));
     const slots = new DatagramSlots(1, RECEIVE_STRIDE);
@@ -104,8 +104,8 @@ describe('a bundle of datagrams', () => {
     }
   });
 
-  test('is refused if a datagram is longer than the slots of the reader', () => {
-    const [long] = fc.sample(datagram(4, RECEIVE_STRIDE, SEND_STRIDE + 1), 1);
+  test('is refused if a datagram is longer than the slots of the reader', async () => {
+    const [long] = await fc.sample(datagram(4, RECEIVE_STRIDE, SEND_STRIDE + 1), { numRuns: 1 });
     const reader = new BundleReader(write(new BundleWriter(KIND_REPLIES, 4), [long]));
     assert.throws(() => reader.read(new DatagramSlots(1, SEND_STRIDE), 0), RangeError);
   });

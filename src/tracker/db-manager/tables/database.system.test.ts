@@ -277,14 +277,14 @@ describe('loadTables', () => {
     assert.equal(peers.length, count + 5);
   });
 
-  it('loads IPv6 addresses of every form as they were announced', (t) => {
+  it('loads IPv6 addresses of every form as they were announced', async (t) => {
     const { path, db } = open(t);
     const group = fc.constantFrom('0000', '0000', '0000', '0001', 'ffff', '0a00', 'fe80', '00c4');
     const address = fc.array(group, { minLength: 9, maxLength: 9 }).map((groups) => groups.join(''));
     const mapped = fc
       .array(group, { minLength: 3, maxLength: 3 })
       .map((rest) => `${'0'.repeat(20)}ffff${rest.join('')}`);
-    const announced = fc.sample(fc.oneof(address, mapped), { numRuns: 3_000, seed: 1 });
+    const announced = await fc.sample(fc.oneof(address, mapped), { numRuns: 3_000, seed: 1 });
     const writer = new BatchWriter(1 << 20);
     for (const peer of announced) writer.peer(OP_ANNOUNCE, FLAG_IPV6, fromHex(HASHES[0]), 0, fromHex(peer), 0, 1);
     db.applyBatches([{ index: 1n, batch: writer.take(0) }]);

@@ -123,8 +123,8 @@ test('without a key, the sender confirms each code, and the recipient accepts', 
       await tile(page, 'pc-01', 'Handed in').waitFor();
       await room.handIn(late, ['second.txt'], 100);
       await browser.visit(await room.pagesOf(late), {}, async (pupil) => {
-        await tile(pupil, 'teacher', 'Asked').waitFor();
-        await open(pupil, 'second.txt');
+        await see(pupil, 'Sent to you', /Not yet handed in second.txt.*not accepted yet/);
+        await card(pupil, 'On this machine').getByRole('link', { name: 'second.txt' }).click();
         await see(pupil, 'Files', 'second.txt');
         assert.doesNotMatch(await pupil.getByRole('main').ariaSnapshot(), /100\s?%|\bSent\b/);
         await assertAccessibleIn(pupil, VIEWS);

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import type { MachineStatus } from '../../src/peer/control/peer-control.ts';
 import { SteadyFiles } from '../../src/peer/store/create-torrent/steady-files.ts';
 import { browserMissing, TestBrowser } from './browser.ts';
 import { Classroom } from './classroom.ts';
@@ -11,7 +12,7 @@ import { tile } from './room-steps.ts';
 
 const COPY = 'pc-01/Downloads/from-teacher/exam';
 const ESSAY = '<b>essay.odt';
-const LACKS = `lacks the file ${ESSAY} (changed or vanished`;
+const LACKS = `lacks the file ${ESSAY} (could not be sent`;
 
 test('a hand-in counts only once it lacks no file', { skip: browserMissing }, async () => {
   await using room = await Classroom.open(['lab'], generateMemberKey());
@@ -21,7 +22,8 @@ test('a hand-in counts only once it lacks no file', { skip: browserMissing }, as
   const handIn = async (steady?: SteadyFiles) => {
     await pupil.service.settings.setNames({ name: pupil.name });
     const sent = await pupil.peer.send(room.path(COPY), ['teacher'], { keepEdits: true, steady });
-    return (await sent.completed())[0].lacks?.flatMap(({ paths }) => paths);
+    const [machine]: MachineStatus[] = await sent.completed().catch((error) => error.missing);
+    return machine.lacks?.flatMap(({ paths }) => paths);
   };
   await room.write('teacher/exam/task.txt', 100);
   await (await teacher.peer.send(room.path('teacher/exam'), ['lab'], { keepEdits: true })).completed();

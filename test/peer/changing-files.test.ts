@@ -66,8 +66,8 @@ async function assertLeftOut(command, path: string) {
   const last = command.jsonLines.at(-1);
   assert.equal(last.code, 'CHANGED', stdout + stderr);
   assert.ok(last.message.includes(path), last.message);
-  const { machines, complete } = command.jsonLines.findLast(({ event }) => event === 'machines') ?? {};
-  assert.equal(complete, machines);
+  const counts = command.jsonLines.findLast(({ event }) => event === 'machines');
+  if (counts) assert.equal(counts.complete, 0);
 }
 
 function keepWriting(write: () => void) {
@@ -175,10 +175,10 @@ test("the sender's result, list and a later get all name the file that was left 
   assert.match(stdout, /trip lacks the file photo-27.notes/);
   const get = stage.run('get', machine.sha1, '--no-seed', '-o', stage.path('later'), '--data', stage.path('other'));
   const { code, stderr } = await get.ended();
-  assert.equal(code, 0, stderr);
+  assert.equal(code, 1, stderr);
   assert.match(stderr, /not copied to .*: the file photo-27.notes/);
   assert.partialDeepStrictEqual(
-    get.jsonLines.find(({ event }) => event === 'done'),
+    get.jsonLines.find(({ event }) => event === 'incomplete'),
     expected,
   );
 });

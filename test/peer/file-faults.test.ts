@@ -117,7 +117,7 @@ describe('problems with files', { concurrency: 3 }, () => {
     assert.ok(first.fetched <= 12.2 * MIB, `existing data was downloaded again: ${first.fetched} bytes`);
     await stage.write('out/mended/changed', 4 * MIB);
     await truncate(stage.path('out/mended/cut'), 1 * MIB);
-    const second = await stage.get('mended', 'out');
+    const second = await stage.get('mended', 'out', '--overwrite');
     assert.ok(
       second.fetched >= 7 * MIB && second.fetched <= 8.5 * MIB,
       `${second.fetched} bytes were downloaded again`,
@@ -125,7 +125,7 @@ describe('problems with files', { concurrency: 3 }, () => {
     await stage.assertSame('mended', 'out/mended');
   });
 
-  test('a file that was edited while it was shared is repaired by the next download, however the last command ended', async (t) => {
+  test('a file that was edited while it was shared is replaced only with --overwrite, however the last command ended', async (t) => {
     const stage = await Stage.open(t, cluster);
     // The file has more than one group of chunks, and the edit is in the first one. So checking only the last writes is
     // not enough.
@@ -143,9 +143,9 @@ describe('problems with files', { concurrency: 3 }, () => {
       get.kill(signal);
       await get.ended();
       const again = stage.run('get', 'shared-on', '-o', stage.path(signal), '--no-seed');
-      const { fetched } = doneOf(await again.ended());
-      assert.match(again.stderr, /shared-on was changed since it was downloaded; restoring the original/);
-      assert.equal(again.jsonLines.find(({ event }) => event === 'restoring')?.path, stage.path(copy));
+      await assertGaveUp(again, 'PAUSED', /shared-on has changed since it was downloaded; .*--overwrite/);
+      assert.ok((await readFile(stage.path(copy))).includes('EDITED'));
+      const { fetched } = await stage.get('shared-on', signal, '--overwrite');
       assert.ok(fetched > 0 && fetched < 2 * MIB, `${signal}: ${fetched} bytes were downloaded again`);
       await stage.assertSame('shared-on', copy);
     }
@@ -162,7 +162,7 @@ describe('problems with files', { concurrency: 3 }, () => {
     await assertGaveUp(
       get,
       'PAUSED',
-      /lesson\/a\.txt was changed by another program; .*move it away to keep your version/,
+      /lesson\/a\.txt was changed by another program; .*move it away, or replace it with --overwrite/,
     );
     assert.ok((await readFile(stage.path('out/lesson/a.txt'))).includes('my note'));
   });

@@ -6,7 +6,7 @@ import { describe, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { assertManifestApplied, writeOddFolder } from './odd-folder.ts';
-import { doneOf, Stage } from './stage.ts';
+import { doneOf, incompleteOf, Stage } from './stage.ts';
 
 describe('the manifest', { concurrency: true }, () => {
   test('arrives for a name, a sha1, a magnet link and a torrent file', async (t) => {
@@ -52,7 +52,7 @@ describe('the manifest', { concurrency: true }, () => {
     database.close();
 
     const alone = await get('--no-local-discovery');
-    assert.partialDeepStrictEqual(doneOf(alone), { isManifestMissing: true });
+    assert.partialDeepStrictEqual(incompleteOf(alone), { isManifestMissing: true });
     assert.match(alone.stderr, /lesson has all its bytes, but no peer sent its modes/);
     const again = doneOf(await get(...peer));
     assert.deepEqual([again.fetched, 'isManifestMissing' in again], [0, false]);

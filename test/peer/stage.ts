@@ -150,6 +150,13 @@ export function doneOf(ended: Ended): Done {
   return JSON.parse(line);
 }
 
+/** Returns the event of a `get` that has all bytes, and has failed because the copy lacks something. */
+export function incompleteOf({ code, stdout, stderr }: Ended): Record<string, unknown> {
+  const line = stdout.split('\n').find((each) => each.includes('"event":"incomplete"'));
+  assert.ok(code === 1 && line && stdout.includes('"code":"INCOMPLETE"'), `${stdout}${stderr}`);
+  return JSON.parse(line);
+}
+
 /** Returns the hash of each file at or below `path`. */
 async function digest(path: string): Promise<Record<string, string>> {
   const names = await readdir(path, { recursive: true, withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {

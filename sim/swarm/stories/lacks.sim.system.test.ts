@@ -8,6 +8,10 @@ const SOURCE = '/home/tool';
 
 const named = ({ lacks = [] }) => lacks.map(({ what, paths }) => `${what} ${paths}`);
 
+function assertLacksLink({ code, missing }): void {
+  assert.deepEqual([code, missing[0].state, missing.map(named)], ['NOT_EVERYWHERE', 'incomplete', [['link lib']]]);
+}
+
 /** Anna's disk refuses links until `allowLinks`. */
 async function withoutLinks(lab, verb: string, code = 'EPERM') {
   const exam = await Exam.open(lab);
@@ -41,13 +45,14 @@ async function withoutLinks(lab, verb: string, code = 'EPERM') {
 
 for (const verb of ['send', 'share']) {
   for (const options of [{}, { keepEdits: true }]) {
-    simulate(`${verb} with ${JSON.stringify(options)} succeeds without a link, and names it`, async (lab) => {
+    simulate(`${verb} with ${JSON.stringify(options)} fails without a link, and names it`, async (lab) => {
       const { exam, anna, deliver, restart } = await withoutLinks(lab, verb);
-      assert.deepEqual((await deliver(options)).map(named), [['link lib']]);
+      assertLacksLink(await deliver(options));
       await restart();
-      assert.equal(exam.summary.remarks[0].text, 'lacks the link lib (this disk cannot store links)');
+      assert.equal(exam.summary.state, 'incomplete');
+      assert.equal(exam.summary.missing[0].reason, 'its copy lacks the link lib (this disk cannot store links)');
       assert.deepEqual(anna.contents.map(named), [['link lib']]);
-      assert.deepEqual((await deliver(options)).map(named), [['link lib']]);
+      assertLacksLink(await deliver(options));
     });
   }
 
@@ -79,15 +84,14 @@ simulate('a machine that was asked to follow names the link that it lacks', asyn
     const { sha1 } = await peer.share(SOURCE, { watch: true });
     await peer.offer(sha1, ['anna'], { follow: true });
   });
-  const remark = await lab.until('a remark', () => exam.summary.remarks[0]);
-  assert.match(remark.text, /^lacks the link lib /);
+  await lab.until('the link to be named', () => /lacks the link lib /.test(exam.summary.missing[0]?.reason ?? ''));
 });
 
 simulate('a correction arrives on a file server that denies links', async (lab) => {
   const { exam, anna, deliver } = await withoutLinks(lab, 'send', 'EACCES');
   for (const text of ['first', 'second']) {
     lab.write(exam.teacher, `${SOURCE}/lib.1`, text);
-    assert.partialDeepStrictEqual(await deliver({ keepEdits: true }), [{ lacks: [{ paths: ['lib'] }] }]);
+    assertLacksLink(await deliver({ keepEdits: true }));
     assert.equal(lab.read(anna, '/downloads/from-teacher/tool/lib.1')?.toString(), text);
   }
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { arrivalOf } from '../../peer/control/incomplete-copy.ts';
 import { openPeer } from '../../peer/control/open-peer.ts';
 import type { GetOptions, PeerControl } from '../../peer/control/peer-control.ts';
 import { listEntries, makeEntries } from '../../peer/disk/tree/testing/disk-tree.ts';
@@ -54,7 +55,8 @@ test('folders between two peers', async (t) => {
     async () => {
       const { sha1 } = await from.control.share(makeEntries(from.path('lesson'), 'task', 'notes -> task'));
       makeEntries(to.path('downloads/lesson'), 'notes');
-      const { path } = await get(sha1);
+      const path = to.path('downloads/lesson');
+      await assert.rejects(get(sha1), { code: 'INCOMPLETE', message: /lacks the link notes/ });
       const { notCopied } = (await to.ask('GET', `/contents/${sha1}`)).body;
       assert.deepEqual(notCopied[0], {
         what: 'link',
@@ -88,7 +90,8 @@ test('a share through a link outlasts a restart, and another `get` adds the link
   const { port } = await open('one', 'everything');
   const get = async () => {
     const peer = await open('two', 'downloads');
-    const { notCopied } = await (await peer.get(sha1, { peers: [{ host: '127.0.0.1', port }] })).completed();
+    const download = await peer.get(sha1, { peers: [{ host: '127.0.0.1', port }] });
+    const { notCopied } = (await arrivalOf(download, {})).content;
     await peer.close();
     return notCopied?.find(({ what }) => what === 'link')?.paths;
   };

@@ -9,6 +9,9 @@ const MAX_PATHS_IN_TEXT = 5;
 /** A torrent may name any text as a file that was left out. */
 const MAX_PATH_CHARACTERS = 1_024;
 
+/** The reason for a link that no copy gets. It counts as excluded, as it would at the source. */
+export const LEADS_OUTSIDE = 'it could lead outside the folder';
+
 /** The things of one kind that a copy lacks for one reason. The library declares this type too, and explains it. */
 export interface Lack {
   readonly what: 'file' | 'link' | 'folder' | 'mode' | 'time';
@@ -32,9 +35,14 @@ export function lacksOf({ info: { withheld = [] }, notCopied = [] }: Copy): Lack
   return [{ what: 'file', reason, count: withheld.length, paths }, ...notCopied];
 }
 
-/** Returns the files, links and folders that are not there. Modes, times and targets that the user did not choose do not count. */
+/**
+ * Returns the files, links and folders that should be there. Modes, times, links that lead outside, and targets that the
+ * user did not choose do not count.
+ */
 export function missingAmong(lacks: readonly Lack[] = []): Lack[] {
-  return lacks.filter(({ what, targets }) => what !== 'mode' && what !== 'time' && !targets);
+  return lacks.filter(
+    ({ what, reason, targets }) => what !== 'mode' && what !== 'time' && reason !== LEADS_OUTSIDE && !targets,
+  );
 }
 
 /** Returns whether a copy with all its bytes, or the copy of another machine, still lacks something. */

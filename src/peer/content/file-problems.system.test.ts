@@ -68,7 +68,7 @@ describe('The download manager', { concurrency: 4 }, () => {
     }
   });
 
-  it('repairs a file that was edited while it was shared, at the next start after a clean stop', async (t) => {
+  it('keeps an edit from the time of sharing at the next start, until the user overwrites it', async (t) => {
     const content = testContent([{ path: [], length: 1_000_000 }], { pieceLength: 64 * KIB });
     const source = await seeder(t, content);
     const first = await peer(t);
@@ -84,6 +84,9 @@ describe('The download manager', { concurrency: 4 }, () => {
     await first.manager.close();
     const second = await peer(t, { folder: first.folder });
     const repaired = await second.manager.add(options);
+    await reached(repaired, 'paused');
+    assert.deepEqual([repaired.content.filesInTheWay, readFileSync(path)], [[path], edited]);
+    await repaired.content.resume({ overwrite: true });
     await reached(repaired, 'seeding');
     assertFiles(first.folder, content);
     assert.equal(repaired.connections.downMeter.total, 64 * KIB);

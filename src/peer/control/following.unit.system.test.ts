@@ -99,7 +99,7 @@ describe('Following', { concurrency: 4 }, () => {
     await follower.close();
     await room.write('pupil/lesson/task', 'my answer');
     const plain = await (await room.open('pupil', 'downloads')).get('lesson');
-    await assert.rejects(plain.completed(), /already exists/);
+    await assert.rejects(plain.completed(), /task has changed since.*`overwrite`/);
     assert.equal(await room.read('pupil/lesson/task'), 'my answer');
   });
 

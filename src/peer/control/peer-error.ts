@@ -11,7 +11,8 @@ export class PausedError extends PeerError {
   readonly content: ContentStatus;
 
   constructor(content: ContentStatus) {
-    super('PAUSED', `${content.name ?? content.sha1} is incomplete: ${content.reason}`);
+    const remedy = content.reasonCode === 'FILE_EXISTS' && !content.isShared ? ', or use the option `overwrite`' : '';
+    super('PAUSED', `${content.name ?? content.sha1} is incomplete: ${content.reason}${remedy}`);
     this.content = content;
   }
 }

@@ -113,7 +113,7 @@ describe('The peers of one user', { concurrency: 4 }, () => {
     const { room, get } = await lesson(t);
     await get('everything', 'lesson');
     writeFileSync(room.path('pupil/lesson/task'), 'mine', { flag: 'r+' });
-    for (let run = 0; run < 2; run++) await assert.rejects(get('downloads', 'lesson'), /already exists/);
+    for (let run = 0; run < 2; run++) await assert.rejects(get('downloads', 'lesson'), /task has changed since/);
     assert.match(await room.read('pupil/lesson/task'), /^mine/);
   });
 

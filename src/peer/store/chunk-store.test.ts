@@ -331,9 +331,9 @@ describe('The chunk store', () => {
     assert.deepEqual([...place.open().doubtful], [0, 1, 3]);
     assert.deepEqual([store.doubtChanged(), [...store.have]], [[0], [1, 2, 3]]);
     assert.deepEqual(checkAll(store, place), []);
-    assert.throws(() => store.claim(), { code: 'CHANGED' });
+    assert.throws(() => store.claim(), isInTheWay);
     store.claim(true);
-    store.put(0, content.piece(0));
+    for (const piece of [0, 1]) store.put(piece, content.piece(piece));
     store.flush();
     assert.deepEqual(store.doubtChanged(), []);
     store.close();

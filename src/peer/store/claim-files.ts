@@ -118,6 +118,7 @@ export function replaceFiles(
     rows.have.remove(piece);
     writer.forgetChunk(piece);
   }
+  for (const index of dropped) writer.forgetFile(index);
   try {
     for (const [index, chunks] of copies) {
       if (!beginReplacement(store, writer, index, chunks)) for (const piece of chunks) lost.add(piece);

@@ -131,6 +131,6 @@ function damaged(info: TorrentInfo, piece: number, isShared: boolean): StoreErro
   const problem = 'is damaged: its bytes have changed since they were hashed, although its size and times have not';
   const remedy = isShared
     ? 'check the disk, and restore it from a backup. If the file is right as it is, `touch` it'
-    : 'check the disk (resuming repairs the file)';
+    : 'check the disk, and copy the file if the change is yours, because resuming repairs it';
   return new StoreError({ code: DAMAGED, message: `${named.join(' or ')} ${problem}; ${remedy}` });
 }

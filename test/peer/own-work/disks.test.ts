@@ -18,7 +18,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NOBODY } from '../../harness/other-user.ts';
 import { missingPrograms } from '../../harness/programs.ts';
 import type { RunningProcess } from '../../harness/running-process.ts';
-import { doneOf } from '../stage.ts';
+import { doneOf, incompleteOf } from '../stage.ts';
 import { change, readTree, touch } from './trees.ts';
 import { eventsOf, interrupt, printed, run, UserStage, userStageMissing } from './user-stage.ts';
 
@@ -238,7 +238,8 @@ describe('a followed folder', { skip: userStageMissing, concurrency: 4 }, () => 
       const version = await publish(stage, 2, second);
       const { notCopied } = await printed(follower, 'updated', { version });
 
-      const fresh = await download(stage, '-o', stage.path('first'), '--data', stage.path('home/first'));
+      const elsewhere = ['-o', stage.path('first'), '--data', stage.path('home/first')];
+      const fresh = incompleteOf(await stage.get(['--no-seed', ...elsewhere]).ended());
       const expected = readTree(stage.path('first/site'));
       assert.equal(expected.leak, undefined);
       assert.deepEqual(readTree(stage.copy), expected);

@@ -81,6 +81,11 @@ export class UserStage {
     this.ownFolder('out');
   }
 
+  /** The common options of all peers. */
+  get args(): string[] {
+    return this.#stage.args;
+  }
+
   path(path: string): string {
     return this.#stage.path(path);
   }

@@ -27,7 +27,6 @@ export function tellWaiting(line: string, name: string, folder: string, view: Tr
 }
 
 export function tellDone({ content, shortfall }: Arrival, ms: number, options: GetOptions, view: TransferView): void {
-  const outcome = shortfall ? 'incomplete' : 'done';
   const {
     sha1,
     name,
@@ -51,8 +50,8 @@ export function tellDone({ content, shortfall }: Arrival, ms: number, options: G
   const transfer = fetched + reused === 0 && !isUpdated ? unchanged : `${seconds} s, ${amounts}`;
   const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
   const summary = [how, formatSaving(fetched, saved)].filter(Boolean).join(', ');
-  view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  ${outcome}: ${summary}`), {
-    event: outcome,
+  view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  ${shortfall ? 'incomplete' : 'done'}: ${summary}`), {
+    event: shortfall ? 'incomplete' : 'done',
     id: content.id,
     sha1,
     bytes,

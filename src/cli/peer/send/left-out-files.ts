@@ -36,20 +36,21 @@ export class LeftOutFiles {
 
 /**
  * @param byFolder what is left out, by the path of its folder
- * @throws {CommandError} INCOMPLETE
+ * @throws {CommandError} CHANGED if another try may be all that is needed, otherwise INCOMPLETE
  */
 export function requireNoneMissing(byFolder: ReadonlyMap<string, readonly LeftOut[]>): void {
   const lines: string[] = [];
-  const paths: string[] = [];
   for (const [folder, leftOut] of byFolder) {
     for (const group of groupLeftOut(leftOut.filter(isMissing))) {
       lines.push(`missing from ${shownPath(folder)}: ${firstPaths(group.paths, group.count)}; ${group.why}`);
     }
-    for (const each of leftOut) if (isMissing(each)) paths.push(each.path);
   }
   if (lines.length === 0) return;
+  const missing = [...byFolder.values()].flat().filter(isMissing);
+  const paths = missing.map(({ path }) => path);
+  const code = missing.every(({ reason }) => reason === 'changed') ? 'CHANGED' : 'INCOMPLETE';
   const advice = `If you do not need them, add ${exclusionsOf(paths)}; an update then deletes the receivers' earlier copies.`;
-  throw Object.assign(new CommandError('INCOMPLETE', [...lines, advice].join('. ')), { lines: [...lines, advice] });
+  throw Object.assign(new CommandError(code, [...lines, advice].join('. ')), { lines: [...lines, advice] });
 }
 
 function exclusionsOf(paths: readonly string[]): string {

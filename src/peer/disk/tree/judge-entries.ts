@@ -2,6 +2,7 @@
 
 import { isStorable } from '../../../bittorrent/torrent-paths.ts';
 import type { Steps } from '../../../runtime/steps.ts';
+import { LEADS_OUTSIDE } from '../../base/lacks.ts';
 import type { ManifestLink } from '../../base/manifest/manifest.ts';
 import { LOCAL_PATHS } from '../local-paths.ts';
 import { LinkEnds, type PlannedEntry } from './link-ends.ts';
@@ -46,9 +47,7 @@ export function* judgeLinks<Link extends Pick<ManifestLink, 'path' | 'target'>>(
   for (const link of links) {
     const { path, target } = link;
     const plain = path.length > 0 && plainTarget(target, path.length - 1);
-    const problem = plain
-      ? judgeNames([...new Set(path.concat(plain.names))], allowsHidden)
-      : 'it could lead outside the folder';
+    const problem = plain ? judgeNames([...new Set(path.concat(plain.names))], allowsHidden) : LEADS_OUTSIDE;
     if (problem) refused.set(link, problem);
     else if (yield* ends.leadsOutside(path, target)) {
       refused.set(link, 'it would lead outside the folder, through a link that was there already');

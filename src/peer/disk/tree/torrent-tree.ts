@@ -10,6 +10,7 @@ import {
   utf8Bytes,
 } from '../../../bittorrent/torrent-paths.ts';
 import { endsStep, type Steps } from '../../../runtime/steps.ts';
+import { LEADS_OUTSIDE } from '../../base/lacks.ts';
 import { MAX_TREE_ENTRIES } from '../../base/manifest/manifest.ts';
 import { targetBetween } from './link-target.ts';
 import { TorrentEntries } from './torrent-entries.ts';
@@ -28,7 +29,6 @@ interface RefusedLink extends Pick<NotCopied, 'reason' | 'more'> {
 }
 
 const NO_TARGET = 'the torrent gives no valid target for it';
-const OUTSIDE = 'it could lead outside the folder';
 const BAD_NAME = 'this system does not allow its name';
 const TAKEN = 'the torrent has something else under its name';
 const BELOW_FILE = 'the torrent has a file in place of its folder';
@@ -79,7 +79,7 @@ export function* torrentTree({ files, linkTargets }: Pick<ContentInfo, 'files' |
   for (const { path, target } of placed) {
     const folder = path.slice(0, -1);
     const end = placeOfTarget(folder, target, entries);
-    if (!end) refused.push({ path, reason: OUTSIDE });
+    if (!end) refused.push({ path, reason: LEADS_OUTSIDE });
     else {
       links.push({ path, target: targetBetween(folder, end) });
       if (entries.kindAt(end) === 'folder' && isValidPath(end)) addFolders(folders, end);

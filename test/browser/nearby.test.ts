@@ -52,12 +52,13 @@ test('without a tracker, the pages send to a machine nearby, list what it shares
         .waitFor();
       await page.getByRole('button', { name: 'Send files' }).click();
       await uploadFile(page, 'answer.txt', '42');
-      const code = await page.locator('.short-code').textContent();
+      const code = await page.locator('.short-code').first().textContent();
       assert.match(code!, /^[\d ]{6,}$/);
       await assertAccessibleIn(page, VIEWS);
       await browser.visit(theirs.url, PHONE, async (asked) => {
         assert.equal(await asked.locator('.short-code').textContent(), code);
         await assertAccessibleIn(asked, VIEWS);
+        await page.getByRole('button', { name: /^Confirm the code/ }).click();
         await asked.getByRole('button', { name: /^Accept answer/ }).click();
         await asked.getByText('· Received').waitFor();
       });

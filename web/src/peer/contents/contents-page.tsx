@@ -146,7 +146,8 @@ export function ContentsPage() {
 /** The name of a content. A click shows its files before anything is downloaded. */
 function LookInside({ sha1, name }: Pick<Content, 'sha1' | 'name'>) {
   const isOwn = peer.contents.value.length > 0 && peer.content(sha1) !== undefined;
-  const text = <Name value={name} fallback={`${sha1.slice(0, 16)}…`} />;
+  const fallback = `${sha1.slice(0, 16)}…`;
+  const text = <Name value={name} fallback={fallback} />;
   if (isOwn) return <span class="cell-name">{text}</span>;
   const look = () =>
     downloadListed(sha1, name, true).then(
@@ -154,7 +155,7 @@ function LookInside({ sha1, name }: Pick<Content, 'sha1' | 'name'>) {
       (error) => toastError(error),
     );
   return (
-    <button type="button" class="cell-name text-button" aria-label={`Look inside ${name ?? sha1}`} onClick={look}>
+    <button type="button" class="cell-name text-button" aria-label={`Look inside ${name ?? fallback}`} onClick={look}>
       {text}
     </button>
   );

@@ -31,7 +31,8 @@ const TickSchema = z.strictObject({
 export type TickBody = z.infer<typeof TickSchema>;
 
 const ticks = z.array(TickSchema).max(MAX_TICKS).optional().meta({
-  description: 'Includes or excludes paths, with all below them. Later ticks overrule earlier ones, and `--exclude`',
+  description:
+    'Includes or excludes paths, with all below them. Later ticks overrule earlier ones, and exclusions. See also `privatePaths`',
 });
 const ofPath = SendSchema.extend({
   path: text.meta({ description: 'An absolute path, to send with `keepEdits`' }),
@@ -102,6 +103,9 @@ const firstPaths = z.object({ count, paths: z.array(z.string()).meta({ descripti
 const TreeSchema = z
   .object({
     id: z.string().optional().meta({ description: 'For `treeId`. It is valid for an hour, and for the last 8 trees' }),
+    privatePaths: z.array(z.string()).optional().meta({
+      description: 'Secrets and received items. Each is included only by a tick at its own path, or inside it',
+    }),
     folders: z.array(
       z.object({
         path: z.string(),
@@ -124,7 +128,7 @@ export const PreviewSchema = z
     size: bytes,
     files: firstPaths,
     leftOut: z.array(LeftOutGroupSchema),
-    secrets: firstPaths.meta({ description: 'Well-known secrets that would be sent, such as `.env`' }),
+    secrets: firstPaths.meta({ description: 'Included files that may be secret, such as `.env`' }),
     changes: z.object({ added: firstPaths, changed: firstPaths, removed: firstPaths }).nullable().meta({
       description: 'Files, links and folders since the last delivery; null if there is none to compare with',
     }),
@@ -134,7 +138,6 @@ export const PreviewSchema = z
     }),
     isPublic: z.boolean(),
     isWatched: z.boolean().meta({ description: 'Each later change is published too' }),
-    getsDownloads: z.boolean().meta({ description: 'Files that other machines send are saved inside the path' }),
     received: firstPaths.meta({ description: 'Included files that other machines have sent privately' }),
     targets: z.array(
       z.object({ to: z.array(z.string()), mode: z.enum(['plain', 'update', 'mirror', 'keep-edits', 'follow']) }),

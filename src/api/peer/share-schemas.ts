@@ -69,11 +69,14 @@ const torrentChoices = {
     description: 'Leave out the files that vanish or keep changing during the hashing, instead of failing with CHANGED',
   }),
   watch: z.boolean().optional().meta({ description: 'Publish a new version whenever the path has changed' }),
-  exclude: z
-    .array(text)
-    .max(MAX_EXCLUDED)
-    .optional()
-    .meta({ description: 'Leaves out what matches these patterns, which have the syntax of `.gitignore`' }),
+  exclude: z.array(text).max(MAX_EXCLUDED).optional().meta({
+    description:
+      'Leaves out what matches these patterns, which have the syntax of `.gitignore`. The folder remembers them',
+  }),
+  include: z.array(text).max(MAX_EXCLUDED).optional().meta({
+    description:
+      'Exact paths inside the folder, absolute or relative to it. Each lets a secret or a received file leave, and lifts the exclusions of that path. `.` lifts all remembered exclusions',
+  }),
   followLinks: z.boolean().optional().meta({
     description: 'Shares what is behind links that lead outside the folder. A peer with a share folder refuses this',
   }),
@@ -95,7 +98,7 @@ export const SharePathSchema = z.union([
 
 const leftOutReason = z.string().meta({
   description:
-    'unreadable, invalid-name, outside-link, broken-link, link-loop, special-file, temporary, own-data, excluded or ignored. Later releases may add more',
+    'unreadable, invalid-name, outside-link, broken-link, link-loop, special-file, temporary, own-data, secret, received, excluded, excluded-before or ignored. Later releases may add more',
 });
 
 export const LeftOutGroupSchema = z.object({
@@ -125,9 +128,6 @@ export const ShareSchema = z
       description: 'Files and folders that are not shared because a torrent cannot contain their names',
     }),
     leftOut: z.array(LeftOutGroupSchema).meta({ description: 'Everything that is not shared, by reason' }),
-    secrets: z.array(z.string()).optional().meta({
-      description: 'The first 1,000 well-known secrets that it makes public, such as `.env`. Known before the hashing',
-    }),
     error: z.object({ code: z.string(), message: z.string() }).nullable(),
   })
   .meta({ id: 'Share' });

@@ -37,6 +37,9 @@ const WITHOUT_VARIABLE: ReadonlySet<string> = new Set([
   'share --keep-edits',
 ]);
 
+/** The values of this option add up, wherever they are set, because a lost one would expose files. */
+const CUMULATIVE = '--exclude';
+
 /** A value from the configuration file or the environment. */
 interface Given {
   readonly value: unknown;
@@ -71,13 +74,16 @@ export async function settingsOf(
   });
   const settings: Setting[] = [];
   for (const option of command.options) {
-    if (option.long === CONFIG_OPTION || isGiven(option, args)) continue;
+    const addsUp = option.long === CUMULATIVE;
+    if (option.long === CONFIG_OPTION || (isGiven(option, args) && !addsUp)) continue;
     const variable = variableOf(option);
     const value = WITHOUT_VARIABLE.has(`${command.name()} ${option.long}`) ? undefined : valueIn(environment, variable);
     const key = keyOf(option);
-    const given =
-      value === undefined ? (configured.get(key) ?? fromOpentracker.get(key)) : { value, source: () => variable };
-    if (given !== undefined) settings.push({ option, source: given.source, args: toArgs(option, given) });
+    const inFile = configured.get(key) ?? fromOpentracker.get(key);
+    const inVariable = value === undefined ? undefined : { value, source: () => variable };
+    for (const given of addsUp ? [inFile, inVariable] : [inVariable ?? inFile]) {
+      if (given !== undefined) settings.push({ option, source: given.source, args: toArgs(option, given) });
+    }
   }
   return settings;
 }
@@ -201,6 +207,11 @@ function isOfKubernetes(variable: string, value: string): boolean {
 /** Returns whether an option is on this program's command line, and not only in a variable or the configuration file. */
 export function isTyped(long: string): boolean {
   return isGiven({ long }, process.argv.slice(3));
+}
+
+/** Like `isTyped`, for one value of an option that may be repeated. */
+export function isTypedWith(long: string, value: string): boolean {
+  return process.argv.some((arg, at, all) => arg === `${long}=${value}` || (arg === long && all[at + 1] === value));
 }
 
 function isGiven({ long, short }: Pick<Option, 'long' | 'short'>, args: readonly string[]): boolean {

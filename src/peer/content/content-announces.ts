@@ -3,8 +3,10 @@ import type { AnnouncedContent, AnnouncingStatus } from '../discovery/announceme
 import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
 import type { PresentNetworks } from '../discovery/network/present-networks.ts';
 import { refusalOf } from '../discovery/trackers/tracker-error.ts';
+import type { Place } from '../disk/work-folders/place.ts';
 import type { Candidates, KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { Download } from '../swarm/download.ts';
+import type { Problem } from '../swarm/download-status.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import type { PeerContentOptions } from './content-options.ts';
 import type { ContentState } from './content-state.ts';
@@ -15,7 +17,17 @@ import type { PathKeys } from './signing/path-keys.ts';
 const ENOUGH_SESSIONS = 3;
 
 /** What all contents of a peer use to find other peers, and to be found. */
+/** Keeps private files from leaving unasked. */
+export interface PrivacyGuard {
+  /** Returns why a share must not be served; undefined if it may. */
+  holdOf(sha1: string): Problem | undefined;
+  /** Is awaited before a sent content writes its first byte. @throws {StoreError} */
+  noteArriving(place: Place): Promise<void>;
+  noteArrived(place: Place): void;
+}
+
 export interface PeerSources extends AnnounceTargets {
+  readonly guard?: PrivacyGuard | undefined;
   /** Without it, contents are offered in all networks. */
   readonly networks?: Pick<PresentNetworks, 'audience'> | undefined;
   /** True if the user has named the instances of the cluster. They then count like a content's own trackers. */

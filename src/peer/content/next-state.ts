@@ -20,7 +20,8 @@ export interface ContentFacts {
 
 /** Returns the state in which the content must stay; undefined if it may work. */
 export function stopOf(desired: DesiredState, { hasTorrent, download }: ContentFacts): Transition | undefined {
-  const { obstacle, mode } = desired;
+  const { hold, obstacle, mode } = desired;
+  if (hold) return { to: hold, because: hold.problem.message };
   if (obstacle?.name === 'failed') return { to: obstacle, because: obstacle.problem.message };
   if (obstacle) return { to: obstacle, because: 'all its files were moved or deleted' };
   // A paused content opens its files, so that the user sees them. A preview also searches for them.

@@ -425,6 +425,13 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.#loop.update();
   }
 
+  /** Ends `DesiredState.hold`. */
+  endHold(): void {
+    if (!this.#loop.desired.hold) return;
+    this.#loop.desired.hold = undefined;
+    this.#loop.update();
+  }
+
   /** While an update replaces the content, it creates no files, whatever commands it gets. */
   setReplaced(isReplaced: boolean): void {
     this.#loop.desired.isReplaced = isReplaced;
@@ -661,6 +668,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
       this.#torrent = this.#options.metainfo;
       throw error;
     });
+    if (download) await this.#guardFiles(download);
     if (!download || this.scope.isClosed) return download?.close();
     // The store has these now, and they are large.
     this.#options = { ...this.#options, hashedStates: undefined, manifest: undefined };
@@ -682,6 +690,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.stalls.restart();
     if (state === 'paused') this.#pauseSearch();
     if (state === 'seeding' && before?.state === 'downloading') this.candidates.markStale();
+    if (state === 'seeding' && this.sent && !download!.isShared) this.#sources.guard?.noteArrived(this.place!);
     this.#announces.followState(before?.state);
     if (before?.state === 'paused') this.candidates.retryAll();
     this.wake();
@@ -697,6 +706,20 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   release(): void {
     this.search?.close();
     this.#download?.close();
+  }
+
+  /** @throws {StoreError} */
+  async #guardFiles(download: Download): Promise<void> {
+    const { guard } = this.#sources;
+    const problem = download.isShared ? guard?.holdOf(this.sha1) : undefined;
+    if (problem) this.#loop.desired.hold = { name: 'failed', problem };
+    if (download.isShared || !this.sent) return;
+    await guard
+      ?.noteArriving(this.#options.place ?? { folder: this.folder, savedAs: download.savedAs })
+      .catch(async (error) => {
+        await download.close();
+        throw error;
+      });
   }
 
   async #askTorrentUrls(scope: Scope, search: MetadataFetch): Promise<void> {

@@ -2,7 +2,6 @@ import type { LeftOut, LeftOutReason } from './peer-control.ts';
 
 export { isIncomplete, lackedPaths, lacksInWords } from '../base/lacks.ts';
 export { isMissing } from '../disk/tree/missing.ts';
-export { secretPattern } from '../disk/tree/well-known-secrets.ts';
 
 /** Paths that a group names. */
 const MAX_NAMED = 5;
@@ -20,7 +19,11 @@ export interface LeftOutGroup {
 /** Surprises come first. */
 const WHY: Readonly<Record<LeftOutReason, string>> = {
   changed: 'these files changed or vanished meanwhile; try again when no program is writing to them',
-  'own-data': 'these are keys, tokens or data folders of Swarmkeeper, which are never shared or sent',
+  'own-data': 'these are keys, tokens, backups or data folders of Swarmkeeper',
+  secret: 'these may hold passwords or private keys; to share one, add --include PATH',
+  received: 'these came to you privately; to pass one on, add --include PATH',
+  'excluded-before':
+    'they were excluded earlier; --include PATH lifts that for one, and --include with the folder for all',
   unreadable: 'you have no permission to read them; make them readable, or share them as another user',
   busy: 'programs keep writing to these files, so their changes are published once they are quiet',
   'invalid-name':

@@ -108,10 +108,10 @@ export class LocalPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
-    const { exclude, followLinks, onFound, onProgress, signal } = options;
+    const { exclude, include, followLinks, onFound, onProgress, signal } = options;
     const { confirm, confirmations, update, keepEdits, keepOthers, answeredItem } = options;
     const { leaveOutChanging, steady, lastTry } = options;
-    const hashing = { exclude, followLinks, onFound, onProgress, signal, leaveOutChanging, steady };
+    const hashing = { exclude, include, followLinks, onFound, onProgress, signal, leaveOutChanging, steady };
     const sent = { to, confirm, confirmations, update, keepEdits, keepOthers, answeredItem, lastTry };
     const { magnet: _, ...content } = await this.#share(path, { ...hashing, ...sent });
     return { ...content, ...this.#delivery(content.sha1) };

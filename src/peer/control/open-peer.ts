@@ -12,7 +12,7 @@ import { Storage } from '../store/storage.ts';
 import type { Web } from '../urls/web.ts';
 import type { LocalPeer } from './local-peer.ts';
 import type { PeerOptions } from './peer.ts';
-import { downloadsFolder, lastingFolder, trackerMemory } from './peer-folder.ts';
+import { downloadsFolder, lastingFolder, receiversFor, trackerMemory } from './peer-folder.ts';
 
 export interface OpenPeerOptions
   extends Pick<
@@ -51,7 +51,7 @@ export interface OpenPeerOptions
   readonly sendsFromAny?: boolean;
   /** The cluster's key, for offers between machines. */
   readonly key?: MemberKey | null | undefined;
-  /** Other data folders, and files with keys, tokens or passwords. They are never shared or sent. */
+  /** Other data folders, and files with keys, tokens or passwords. They leave only if the user names them. */
   readonly secretPaths?: readonly string[] | undefined;
   /** Bytes per second. Default: no limit. */
   readonly uploadRate?: number | undefined;
@@ -119,7 +119,7 @@ async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<L
     dataFolder,
     pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), scope),
     hashes: new HashMemory(join(machineData, HASHES_FOLDER), scope),
-    own: { paths: [data, machineData, dataFolder, ...(options.secretPaths ?? [])], key },
+    own: { paths: [data, machineData, dataFolder, ...(options.secretPaths ?? [])], key, receivers: receiversFor(data) },
     scope,
     storage,
     remembers,

@@ -430,9 +430,14 @@ export interface Address {
 export interface SourceChoices {
   /**
    * Leaves out what matches one of these patterns, which have the syntax of `.gitignore`. They take precedence over
-   * ignore files.
+   * ignore files. The folder remembers them for later shares and sends.
    */
   readonly exclude?: readonly string[] | undefined;
+  /**
+   * Exact paths inside the folder, absolute or relative to it. Each lets a secret or a received file leave, and lifts the
+   * exclusions of that path. `.` lifts all remembered exclusions, but names no secret.
+   */
+  readonly include?: readonly string[] | undefined;
   /** Shares the files and folders behind links that lead outside, instead of leaving these links out. */
   readonly followLinks?: boolean | undefined;
 }
@@ -460,14 +465,20 @@ export type LeftOutReason =
   | 'special-file'
   /** An unfinished download, a work folder of a peer, or the `-shm` file or empty log of a SQLite database. */
   | 'temporary'
-  /** A key, a token or a data folder of Swarmkeeper. */
+  /** A key, a token, a backup or a data folder of Swarmkeeper. */
   | 'own-data'
+  /** A well-known secret of another program, such as `.env` or `.ssh`. `send` includes these. */
+  | 'secret'
+  /** It has arrived by `send`. */
+  | 'received'
   /** A program keeps writing to this file of a watched folder. Versions have its last quiet state, if there was one. */
   | 'busy'
   /** Only with `leaveOutChanging`: it changed or vanished while the folder was being read. */
   | 'changed'
   /** By `exclude`. */
   | 'excluded'
+  /** By an earlier share or send of the folder. */
+  | 'excluded-before'
   /** By an ignore file. */
   | 'ignored';
 
@@ -491,11 +502,6 @@ export interface ShareOptions extends SourceChoices {
   readonly trackers?: readonly string[] | undefined;
   /** Peers find each other only through `trackers`. */
   readonly isPrivate?: boolean | undefined;
-  /**
-   * Called before the hashing if the path has well-known secrets, such as `.env` or `.ssh`. They are shared, unless you
-   * cancel.
-   */
-  readonly onSecrets?: ((paths: readonly string[]) => void) | undefined;
   /** Called with the number of files found so far, while a large folder is scanned. That ends before `onProgress`. */
   readonly onFound?: ((files: number) => void) | undefined;
   /** Called with the bytes hashed so far, and the total. */
@@ -518,7 +524,10 @@ export interface SharedContent {
 }
 
 export interface SendOptions
-  extends Pick<ShareOptions, 'exclude' | 'followLinks' | 'leaveOutChanging' | 'onFound' | 'onProgress' | 'signal'> {
+  extends Pick<
+    ShareOptions,
+    'exclude' | 'include' | 'followLinks' | 'leaveOutChanging' | 'onFound' | 'onProgress' | 'signal'
+  > {
   /**
    * Makes the earlier delivery of this file or folder equal to it. The machines do not keep the files that it replaces
    * or deletes. They keep edits under another name. A machine is `done` only if that path has this version.

@@ -24,6 +24,11 @@ export function peerFolder(data: string | undefined): string {
   return data === undefined ? defaultPeerFolder() : resolve(data);
 }
 
+/** Returns `OwnData.receivers`. The user's usual peer may receive beside one that has other data. @param data absolute */
+export function receiversFor(data: string): string[] {
+  return [...new Set([data, defaultPeerFolder()])];
+}
+
 /**
  * Returns the folder with the databases of this machine. That is `peerFolder`, unless machines share a home folder, or
  * it refuses locks.

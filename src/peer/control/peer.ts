@@ -10,6 +10,7 @@ import type { PathKeys } from '../content/signing/path-keys.ts';
 import { Discovery, type DiscoveryEvent, type DiscoveryOptions } from '../discovery/discovery.ts';
 import type { OwnData } from '../disk/tree/own-data.ts';
 import { Paths } from '../paths/paths.ts';
+import { PrivateFiles } from '../paths/private-files.ts';
 import { Publisher, type PublisherWarning } from '../paths/versions/publisher.ts';
 import { VersionNetwork } from '../paths/versions/version-network.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
@@ -47,7 +48,7 @@ export interface PeerOptions
   readonly pathKeys?: PathKeys | undefined;
   /** Saves hashing unchanged files when a path is shared again. */
   readonly hashes?: HashMemory | undefined;
-  /** What is never shared or sent. */
+  /** Our own secrets, and where received files are recorded. */
   readonly own?: OwnData | undefined;
   /**
    * Resumes all contents of earlier runs, and saves what the next run needs to do the same. Only one process may use
@@ -128,7 +129,9 @@ export class Peer {
     this.own = own;
     const warned: PeerSources['warned'] = ({ sha1, name }, message) =>
       this.#events.emit({ type: 'tracker warning', sha1, name, message });
+    const privateFiles = new PrivateFiles(dataFolder, own, scope);
     const sources = {
+      guard: privateFiles,
       cluster,
       trackers,
       neighbours,
@@ -152,7 +155,10 @@ export class Peer {
     manager.sharePort(this.versions);
     const { contents, versions } = this;
     const publisher = keys && new Publisher(keys, versions, (warning) => this.#events.emit(warning));
-    this.paths = new Paths({ discovery, manager, contents, versions, keys, publisher, hashes, own, scope }, remembers);
+    this.paths = new Paths(
+      { discovery, manager, contents, versions, keys, publisher, hashes, own, privateFiles, scope },
+      remembers,
+    );
   }
 
   /** The port that this peer listens on. */

@@ -7,6 +7,8 @@ import type { DeliveryMode } from '../sending/delivery-mode.ts';
 import type { SteadyFiles } from '../store/create-torrent/steady-files.ts';
 import type { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
+import { choiceNotesOf } from './exclusions/choice-notes.ts';
+import { namedPaths } from './exclusions/named-paths.ts';
 import type { Peer } from './peer.ts';
 import type { ShareOptions } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
@@ -42,9 +44,13 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const { circle } = deliveries;
   const here = peer.discovery.networks.here();
   const { onFound, onProgress, checkSource, ticks } = options;
-  const onSecrets = to ? undefined : options.onSecrets;
-  const listeners = { onSecrets, onFound, ...(onProgress && { onProgress }) };
-  const common = { exclude, ticks, followLinks, checkSource, signal, ...listeners };
+  const listeners = { onFound, ...(onProgress && { onProgress }) };
+  const root = resolve(path);
+  const notes = choiceNotesOf(peer, options.userFolder);
+  const include = options.include && namedPaths(root, options.include);
+  const remembered = options.remembered ?? (await notes.remembered(root));
+  const chosen = { exclude, include, ticks, remembered, followLinks };
+  const common = { ...chosen, named: options.named, checkSource, signal, ...listeners };
   // Otherwise the next change would be published with the old options, and with files that the user has just
   // excluded.
   const isWatched = options.watch || (isPublic && paths.isWatched(path));
@@ -52,7 +58,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const sentBefore = to && options.keepOthers ? paths.entries.atPath(path).contents.filter(({ sent }) => sent) : [];
   const continued = sentBefore.find(({ sha1 }) => deliveries.continuesBeside(sha1, to!));
   const { again, answeredItem } = options;
-  const series = to && peer.keys?.handOuts.seriesFor(resolve(path), again);
+  const series = to && peer.keys?.handOuts.seriesFor(root, again);
   const steady = isWatched ? undefined : await steadyFilesFor(options);
   const handedOut = to && (await patternsToSkip(path, to, order.mode, deliveries, peer));
   const hashOnce = () =>
@@ -73,16 +79,14 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         });
   const hash = (): ReturnType<typeof hashOnce> =>
     hashOnce().catch((error) => (codeOf(error) === 'CHANGED' && steady?.mayRetry ? hash() : Promise.reject(error)));
-  const { content, skipped, leftOut } = await (known ? deliveries.searchWhile(known, hash) : hash());
+  const { content, skipped, leftOut, named } = await (known ? deliveries.searchWhile(known, hash) : hash());
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
   steady?.noteOffered();
   if (willOffer) deliveries.expect(content, here.ids);
   if (options.steady?.mayRetry) peer.manager.storage.giveUpEarly(sha1, () => deliveries.isStillNeeded(sha1));
   if (content.download?.info.isFolder !== false) {
-    const { choiceNotesOf } = await import('./exclusions/choice-notes.ts');
-    const notes = choiceNotesOf(peer, options.userFolder);
-    const note = { sha1: options.areChoicesUnknown ? undefined : sha1, exclude, ticks, followLinks };
-    await notes.add(resolve(path), note, willOffer);
+    const noted = { sha1: options.areChoicesUnknown ? undefined : sha1, named: named.map((each) => each.path) };
+    await notes.add(root, { ...chosen, ...noted }, willOffer);
   }
   const { keepOthers, lastTry, confirm, confirmations } = options;
   const choices = { others, confirm, confirmations, circle, again, series, answeredItem, keepOthers, lastTry };

@@ -5,6 +5,7 @@ import type { PathKeys } from '../content/signing/path-keys.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import type { OwnData } from '../disk/tree/own-data.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
+import type { PrivateFiles } from './private-files.ts';
 import type { Publisher } from './versions/publisher.ts';
 import type { VersionNetwork } from './versions/version-network.ts';
 
@@ -19,6 +20,7 @@ export interface PathParts {
   readonly publisher: Publisher | undefined;
   /** Saves hashing unchanged files when a path is shared again. */
   readonly hashes: HashMemory | undefined;
-  /** What is never shared. */
+  /** Our own secrets, and where received files are recorded. */
   readonly own: OwnData | undefined;
+  readonly privateFiles: PrivateFiles;
 }

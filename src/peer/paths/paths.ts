@@ -68,6 +68,7 @@ export class Paths {
     await this.entries.load(this.#remembers);
     await updates.finishSwitches(this.#remembers);
     if (!this.#remembers) return;
+    await this.#parts.privateFiles.restore(this.#parts.manager.storage);
     await contents.restore(async () => {
       await this.#restoreAudiences();
       for (const content of contents.all) publisher?.restore(content);

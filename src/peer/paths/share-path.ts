@@ -24,7 +24,7 @@ import type { PathParts } from './path-parts.ts';
 import { isMovedAway, isSameFile, type Verdict, verdictOn } from './same-bytes.ts';
 
 export interface SharePathOptions
-  extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'>,
+  extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isSent' | 'isWatched'>,
     Pick<AskedOffering, 'networks'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
   readonly sentBy?: string | undefined;
@@ -38,7 +38,7 @@ export interface SharePathOptions
   readonly areCopies?: boolean;
 }
 
-export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | 'leftOut'> {
+export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | 'leftOut' | 'named'> {
   readonly content: PeerContent;
   /** The sha1s of the earlier versions that were removed. */
   readonly replaced: readonly string[];
@@ -47,7 +47,9 @@ export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | '
 }
 
 /** The parts of a `Peer` that sharing needs. */
-export interface SharingPeer extends ReplacingPeer, Pick<PathParts, 'publisher' | 'keys' | 'hashes' | 'versions'> {
+export interface SharingPeer
+  extends ReplacingPeer,
+    Pick<PathParts, 'publisher' | 'keys' | 'hashes' | 'versions' | 'privateFiles'> {
   /** Aborted when the paths close, which is before the contents do. */
   readonly closing: AbortSignal;
   /** Runs the step that changes the contents of the path after its other tasks. */
@@ -73,8 +75,17 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
   const sent = sentBy === undefined ? undefined : (info: Uint8Array) => sentOf(info, options, peer);
   // Only a watcher brings a scan of its own.
   const isWatched = options.source !== undefined;
+  // The user has named each file of an upload.
+  const scanning = { isSent: sent !== undefined, namesAll: options.areCopies };
   const begunMs = peer.scope.clock.unixMs();
-  const plain = await makeTorrent(path, { ...options, scope: peer.scope, sent, isWatched, memory: peer.hashes });
+  const plain = await makeTorrent(path, {
+    ...options,
+    ...scanning,
+    scope: peer.scope,
+    sent,
+    isWatched,
+    memory: peer.hashes,
+  });
   const preferred = (await needsOwnHash(plain, options.willOffer, peer)) ? tagged(plain, peer) : plain;
   const first = peer.contents.get(sha1Of(preferred));
   if (first) await settleListed(first, path, options, peer);
@@ -89,7 +100,9 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
   };
   const tryToAdd = (torrent: MadeTorrent) =>
     peer.twins.locked(sha1Of(torrent), async () => {
+      await peer.privateFiles.release(sha1Of(torrent));
       const listed = peer.contents.get(sha1Of(torrent));
+      listed?.endHold();
       if (listed?.isOpening && !listed.isStaged) await unlessCancelled(listed.settled(), path, signal);
       const verdict = listed ? await verdictOn(listed, here) : 'join';
       return verdict === 'own hash' ? undefined : await addVersion(path, torrent, { listed, verdict }, options, peer);
@@ -204,7 +217,7 @@ async function publishVersion(
 ): Promise<SharedPath> {
   const { manager, publisher } = peer;
   const { torrent, content, version, how } = added;
-  const { metainfo, manifest, skipped, leftOut } = torrent;
+  const { metainfo, manifest, skipped, leftOut, named } = torrent;
   const { sha1 } = content;
   const hashed = { ...hashedPathOf(torrent), series: options.series };
   const isNew = how === 'new';
@@ -222,7 +235,7 @@ async function publishVersion(
   if (version && how !== 'twin') publisher?.publish(hashed, version, content);
   peer.adopt(content);
   const replaced = await removeEarlier(added, peer);
-  return { content, metainfo, skipped, leftOut, replaced, version };
+  return { content, metainfo, skipped, leftOut, named, replaced, version };
 }
 
 async function unlessCancelled<Result>(

@@ -55,10 +55,10 @@ export class Sources {
     requireNoFollower(entry);
     return await entry.loop.steer(async (scope) => {
       requireNoFollower(entry);
-      const { exclude, ticks, followLinks, trackers } = options;
+      const { exclude, include, ticks, remembered, followLinks, trackers } = options;
       const id = entry.source?.saved.id ?? this.#newId();
       const nothingYet = { role: 'watch', sha1: '', mounts: [], isDirect: false } as const;
-      const saved = { ...nothingYet, id, path, exclude, ticks, followLinks, trackers };
+      const saved = { ...nothingYet, id, path, exclude, include, ticks, remembered, followLinks, trackers };
       const { source, publishFirst } = await this.#watcher(entry, saved, options);
       const shared = await publishFirst(scope);
       this.#set(entry, source, false);

@@ -6,13 +6,16 @@ import { differencesOf, type TreeDifferences } from '../base/manifest/compare-ma
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { bytesOfScan } from '../disk/tree/found-files.ts';
+import { canBeIncluded } from '../disk/tree/missing.ts';
+import type { SourceChoices } from '../disk/tree/source.ts';
 import { makeTorrent } from '../store/create-torrent/make-torrent.ts';
 import { findSource, type ScanOptions, type Source, SourceError } from '../store/create-torrent/source-files.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { PathParts } from './path-parts.ts';
 
 export interface PathSurveyOptions
-  extends Pick<ScanOptions, 'exclude' | 'followLinks' | 'ticks' | 'handedOut' | 'signal' | 'onFound'> {
+  extends SourceChoices,
+    Pick<ScanOptions, 'isSent' | 'namesAll' | 'handedOut' | 'signal' | 'onFound'> {
   /** Asks for `PathSurvey.all`. */
   readonly withExcluded?: boolean | undefined;
   /** The version to compare with. That needs hashing, because the time of a file says nothing about its bytes. */
@@ -22,7 +25,7 @@ export interface PathSurveyOptions
 export interface PathSurvey {
   /** With `withExcluded`, it may have no files. */
   readonly source: Source;
-  /** The source with its excluded files too. Undefined if they cannot be listed, for example because they are too many. */
+  /** The source with its excluded and private files too. Undefined if they cannot be listed, for example because they are too many. */
   readonly all?: Source | undefined;
   /** Undefined without an earlier version, or if its list of files is lost. */
   readonly differences?: TreeDifferences;
@@ -44,9 +47,9 @@ export async function surveyPath(path: string, options: PathSurveyOptions, parts
 }
 
 async function withExcludedFiles(path: string, source: Source, options: ScanOptions): Promise<Source | undefined> {
-  if (!source.leftOut.some(({ reason }) => reason === 'excluded')) return source;
+  if (!source.leftOut.some(canBeIncluded)) return source;
   try {
-    return await findSource(path, { ...options, ticks: [{ path: '', isTicked: true }] });
+    return await findSource(path, { ...options, ticks: [{ path: '', isTicked: true }], namesAll: true });
   } catch (error) {
     // The user may have excluded a folder because it cannot be shared.
     if (!(error instanceof SourceError) || error.code === 'ABORTED' || source.files.table.length === 0) throw error;

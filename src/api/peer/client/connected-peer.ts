@@ -87,8 +87,8 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: SendOptions = {}): Promise<SentContent> {
-    const { exclude, followLinks, leaveOutChanging, onFound, onProgress, signal } = options;
-    const hashing = { exclude, followLinks, leaveOutChanging, onFound, onProgress, signal };
+    const { exclude, include, followLinks, leaveOutChanging, onFound, onProgress, signal } = options;
+    const hashing = { exclude, include, followLinks, leaveOutChanging, onFound, onProgress, signal };
     const sent = {
       to,
       update: options.update || undefined,
@@ -102,7 +102,7 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async #share(path: string, options: ShareOptions, sent: object): Promise<SharedContent> {
-    const { trackers, isPrivate, exclude, followLinks, signal } = options;
+    const { trackers, isPrivate, exclude, include, followLinks, signal } = options;
     signal?.throwIfAborted();
     // This request is never cancelled: only its reply tells which share to cancel.
     const { id } = await this.#json('POST', '/shares', ShareSchema, {
@@ -111,6 +111,7 @@ export class ConnectedPeer implements PeerControl {
         trackers,
         isPrivate,
         exclude,
+        include,
         followLinks,
         ...sent,
         watch: options.watch,
@@ -140,16 +141,11 @@ export class ConnectedPeer implements PeerControl {
   /** Waits until a share is hashed, or cancels it. */
   async #shared(id: number, path: string, options: ShareOptions): Promise<SharedContent> {
     const { onFound, onProgress, signal } = options;
-    let { onSecrets } = options;
     const delays = new Backoff(LOOK_DELAYS);
     while (!signal?.aborted) {
       const share = await this.#json('GET', `/shares/${id}`, ShareDetailsSchema);
       const { sha1, magnet, error, size } = share;
       if (error) throw new PeerError(error.code, error.message);
-      if (share.secrets?.length) {
-        onSecrets?.(share.secrets);
-        onSecrets = undefined;
-      }
       if (size !== null) onProgress?.(share.bytesHashed, size);
       else if (share.filesFound !== undefined) onFound?.(share.filesFound);
       if (sha1 && magnet) {

@@ -3,7 +3,7 @@ import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import type { OptionsOf } from '../../options/options-of.ts';
 import { peerRunningCommand } from '../peer-options.ts';
 import { withoutKeyOption } from '../sending-key.ts';
-import { dryRunOption, excludeOption, followLinksOption } from '../share/source-options.ts';
+import { dryRunOption, excludeOption, followLinksOption, includeOption } from '../share/source-options.ts';
 import { timeoutOption } from '../timeout-option.ts';
 import { keepEditsOption, updateOption } from './delivery-options.ts';
 import { machineTargets } from './machine-targets.ts';
@@ -18,6 +18,7 @@ export function declareSend() {
       machineTargets,
     )
     .addOption(excludeOption())
+    .addOption(includeOption())
     .addOption(followLinksOption())
     .addOption(dryRunOption())
     .option(

@@ -13,6 +13,7 @@ import { shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { keyHints, sendingKey } from '../sending-key.ts';
+import { includedIn } from '../share/included-paths.ts';
 import { lookFirst } from '../share/look-first.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { refuseTimeout } from '../timeout-option.ts';
@@ -106,6 +107,7 @@ async function send(
   const { exclude, followLinks, update, keepEdits } = options;
   const choices: LocalSendOptions = {
     exclude,
+    include: options.include && includedIn(path, options.include),
     followLinks,
     update,
     keepEdits,

@@ -1,23 +1,19 @@
 // `--dry-run`: prints who would get which files. It opens no peer, writes no file and sends nothing to other machines.
-// If the user's peer is running, its list tells which files are new, and which were received.
+// If the user's peer is running, its list tells which files are new.
 
 import { findPeer } from '../../../api/peer/client/find-peer.ts';
 import { pathOf } from '../../../peer/control/completion.ts';
 import { firstPaths, groupLeftOut } from '../../../peer/control/left-out.ts';
 import { MARK } from '../../../peer/control/limits.ts';
 import type { PeerControl } from '../../../peer/control/peer-control.ts';
-import { lastingFolder } from '../../../peer/control/peer-folder.ts';
-import { type Leaf, leavesOf, withMarks } from '../../../peer/control/previews/file-tree.ts';
-import { type Inbox, receivedIn } from '../../../peer/control/previews/received-files.ts';
+import { type Leaf, leavesOf, privateFactsOf, withMarks } from '../../../peer/control/previews/file-tree.ts';
 import type { LeftOut } from '../../../peer/control/previews/scan-path.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
-import { readKeptOptions } from '../running/kept-options.ts';
 import { dataOfPeer } from '../running/peer-data.ts';
 import { requireNoneMissing } from '../send/left-out-files.ts';
-import { defaultDownloadFolders } from '../serve/download-folders.ts';
 import type { PathScans, SourceOptions } from './path-scans.ts';
 
 /** In the order in which their files are listed. */
@@ -43,7 +39,7 @@ export async function printPreviews(paths: readonly string[], scans: PathScans, 
   const data = await dataOfPeer(scans.options);
   const peer = (await findPeer(data))?.peer;
   try {
-    await printAll(paths, scans, isSent, peer, await downloadFoldersOf(data));
+    await printAll(paths, scans, isSent, peer);
   } finally {
     await peer?.close();
   }
@@ -54,15 +50,10 @@ async function printAll(
   scans: PathScans,
   isSent: boolean,
   peer: PeerControl | undefined,
-  folders: readonly string[],
 ): Promise<void> {
   const { options } = scans;
   const json = options.json === true;
   const listed = (await peer?.list()) ?? [];
-  const downloads = listed.flatMap(({ folder, savedAs, sentBy, isShared }) =>
-    savedAs === null || isShared ? [] : { folder, savedAs, sentBy },
-  );
-  const inbox = { folders, downloads };
   const leftOut = new Map<string, readonly LeftOut[]>();
   const jobs = paths.map((path) => async () => {
     const own = listed.filter((each) => each.isShared && pathOf(each) === path);
@@ -73,7 +64,7 @@ async function printAll(
       isPublic: !isSent,
       isWatched: isWatched || ('watch' in options && options.watch === true),
       to: options.to ?? [],
-      ...(await filesOf(path, scans, inbox, earlier && (await namesIn(peer!, earlier.sha1)))),
+      ...(await filesOf(path, scans, earlier && (await namesIn(peer!, earlier.sha1)))),
     };
     leftOut.set(path, preview.leftOut);
     if (json) printJson(asEvent(preview));
@@ -84,25 +75,19 @@ async function printAll(
   requireNoneMissing(leftOut);
 }
 
-async function downloadFoldersOf(data: string | undefined): Promise<string[]> {
-  const { settings } = await readKeptOptions(data);
-  return [...(settings['--downloads'] ?? []), ...defaultDownloadFolders(lastingFolder(data), data !== undefined)];
-}
-
 /** Returns the paths of the files inside a listed version. */
 async function namesIn(peer: PeerControl, sha1: string): Promise<Set<string>> {
   return new Set((await peer.files(sha1)).map(({ path }) => path.split('/').slice(1).join('/')));
 }
 
-async function filesOf(path: string, scans: PathScans, inbox: Inbox, earlier: ReadonlySet<string> | undefined) {
+async function filesOf(path: string, scans: PathScans, earlier: ReadonlySet<string> | undefined) {
   const source = await scans.of(path);
-  const received = await receivedIn(path, inbox);
   const found = atOnce(leavesOf(source));
   const now = new Set(found.filter(({ marks }) => marks === 0).map((each) => each.path));
   const removed = [...(earlier?.difference(now) ?? [])];
   const differences = earlier && { added: [...now.difference(earlier)], changed: [], removed };
   const { name, leftOut } = source;
-  const marked = atOnce(withMarks(found, { name, differences, isReceived: (each) => received.at(each) === true }));
+  const marked = atOnce(withMarks(found, { name, differences, ...privateFactsOf(source) }));
   const leaves = marked.map((each) => ({ ...each, path: each.path || name })).sort((a, b) => rankOf(a) - rankOf(b));
   return { leaves, removed, leftOut };
 }

@@ -1,41 +1,18 @@
-// Warns of exclusions that the user has probably meant, and that are not in force. The command continues as it was typed.
+// Warns of a pattern that matches nothing. The command continues as it was typed.
 
 import { basename, dirname, join } from 'node:path';
-import { type ChoiceNote, ChoiceNotes } from '../../../peer/control/exclusions/choice-notes.ts';
-import { excludedBy, firstMatch, matchesItself } from '../../../peer/control/exclusions/pattern-checks.ts';
-import { firstPaths } from '../../../peer/control/left-out.ts';
+import { firstMatch, matchesItself } from '../../../peer/control/exclusions/pattern-checks.ts';
 import { type Source, SourceError, type SourceErrorCode } from '../../../peer/control/previews/scan-path.ts';
-import { isTyped } from '../../options/configuration.ts';
+import { isTypedWith } from '../../options/configuration.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
 import { printError, printJson, shownPath } from '../../terminal/output.ts';
 import type { PathScans } from './path-scans.ts';
 
-/** It scans only the paths that have exclusions, now or last time. @param paths absolute */
+/** The patterns of a configuration file are meant for many folders, so only typed ones count. @param paths absolute */
 export async function warnOfExclusions(paths: readonly string[], scans: PathScans): Promise<void> {
-  const notes = new ChoiceNotes(await scans.userFolder(), warn);
-  for (const path of paths) {
-    const last = (await notes.of(path)).at(-1);
-    if (last) await warnOfForgotten(path, last, scans);
+  for (const pattern of new Set(scans.options.exclude)) {
+    if (isTypedWith('--exclude', pattern)) await warnIfUnmatched(pattern, paths, scans);
   }
-  // The patterns of a configuration file are meant for many folders.
-  if (!isTyped('--exclude')) return;
-  for (const pattern of new Set(scans.options.exclude)) await warnIfUnmatched(pattern, paths, scans);
-}
-
-async function warnOfForgotten(path: string, last: ChoiceNote, scans: PathScans): Promise<void> {
-  const { exclude = [], json } = scans.options;
-  const patterns = last.exclude?.filter((pattern) => !exclude.includes(pattern)) ?? [];
-  const hasTicks = last.ticks?.some(({ isTicked }) => !isTicked);
-  if (patterns.length === 0 && !hasTicks) return;
-  const source = await scanned(path, scans);
-  const paths = typeof source === 'string' ? [] : await excludedBy(last, source);
-  if (paths.length === 0) return;
-  const options = formatCommand([...exclude, ...patterns].flatMap((pattern) => ['--exclude', pattern]));
-  const advice = hasTicks ? 'name them with --exclude, or use the pages' : `run it with ${options}`;
-  if (json) printJson({ event: 'excluded-before', path, paths });
-  warn(
-    `excluded from ${shownPath(path)} last time, but included now: ${firstPaths(paths)}; to leave them out, ${advice}`,
-  );
 }
 
 async function warnIfUnmatched(pattern: string, paths: readonly string[], scans: PathScans): Promise<void> {

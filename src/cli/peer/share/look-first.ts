@@ -2,11 +2,12 @@ import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { warnOfExclusions } from './exclusion-warnings.ts';
+import { requireIncluded } from './included-paths.ts';
 import { PathScans, type SourceOptions } from './path-scans.ts';
 import { hintAtSeeding } from './torrent-hint.ts';
 
 /**
- * What `share` and `send` do before they have a peer: they warn of exclusions, and with --dry-run print the preview.
+ * What `share` and `send` do before they have a peer: they check --include and --exclude, and with --dry-run print the preview.
  * @param paths absolute
  * @throws as `printPreviews`
  */
@@ -17,6 +18,7 @@ export async function lookFirst(
   key: MemberKey | null,
 ): Promise<void> {
   if (paths.length === 0) return;
+  requireIncluded(paths, options.include ?? [], command);
   const scope = Scope.root();
   try {
     const isSent = command.name() === 'send';

@@ -2,13 +2,17 @@
 
 import { basename } from 'node:path';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
-import { lastingFolder, peerFolder } from '../../../peer/control/peer-folder.ts';
+import { ChoiceNotes } from '../../../peer/control/exclusions/choice-notes.ts';
+import { namedPaths } from '../../../peer/control/exclusions/named-paths.ts';
+import { lastingFolder, peerFolder, receiversFor } from '../../../peer/control/peer-folder.ts';
 import { type Source, scanPath } from '../../../peer/control/previews/scan-path.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import { printError } from '../../terminal/output.ts';
 import { dataOfPeer } from '../running/peer-data.ts';
 import { secretPaths } from '../secret-paths.ts';
 import type { SendOptions } from '../send/send-options.ts';
 import { TransferView } from '../view/transfer-view.ts';
+import { includedIn } from './included-paths.ts';
 import type { ShareOptions } from './share-options.ts';
 
 export type SourceOptions = ShareOptions | SendOptions;
@@ -27,11 +31,6 @@ export class PathScans {
     this.#isSent = isSent;
     this.#key = key;
     this.#scope = scope;
-  }
-
-  /** Returns the folder for the data of the peer that would share the paths. */
-  async userFolder(): Promise<string> {
-    return peerFolder(await this.#data());
   }
 
   /** @param path absolute @throws {SourceError} */
@@ -54,12 +53,17 @@ export class PathScans {
 
   async #scan(path: string): Promise<Source> {
     const { exclude, followLinks } = this.options;
-    const own = { paths: [await this.userFolder(), ...(await secretPaths(this.options))], key: this.#key };
+    const userFolder = peerFolder(await this.#data());
+    const paths = [userFolder, ...(await secretPaths(this.options))];
+    const own = { paths, key: this.#key, receivers: receiversFor(userFolder) };
+    const include = namedPaths(path, includedIn(path, this.options.include));
+    const remembered = await new ChoiceNotes(userFolder, printError).remembered(path);
+    const choices = { exclude, include, remembered, followLinks, isSent: this.#isSent };
     const handedOut = this.#isSent ? await this.#handedOut(path) : undefined;
     const view = new TransferView(this.options.json === true);
     try {
       const { found } = view.hashing(basename(path));
-      return await scanPath(path, { exclude, followLinks, own, handedOut, onFound: found, scope: this.#scope });
+      return await scanPath(path, { ...choices, own, handedOut, onFound: found, scope: this.#scope });
     } finally {
       view.close();
     }

@@ -8,7 +8,7 @@ import { keepEditsOption, updateOption } from '../send/delivery-options.ts';
 import { machineTargets } from '../send/machine-targets.ts';
 import { withoutKeyOption } from '../sending-key.ts';
 import { timeoutOption } from '../timeout-option.ts';
-import { dryRunOption, excludeOption, followLinksOption } from './source-options.ts';
+import { dryRunOption, excludeOption, followLinksOption, includeOption } from './source-options.ts';
 
 export function declareShare() {
   return peerRunningCommand('share')
@@ -20,6 +20,7 @@ export function declareShare() {
       'Publish a new version whenever it has changed, for machines that run `get --follow` and those of --to',
     )
     .addOption(excludeOption())
+    .addOption(includeOption())
     .addOption(followLinksOption())
     .addOption(dryRunOption())
     .option(

@@ -36,8 +36,8 @@ import { sendingKey } from '../sending-key.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { saveStandardInput } from '../standard-input.ts';
 import type { TransferView } from '../view/transfer-view.ts';
+import { includedIn } from './included-paths.ts';
 import { lookFirst } from './look-first.ts';
-import { secretsWarning } from './secret-lines.ts';
 import type { ShareOptions } from './share-options.ts';
 import { checkCluster, TrackerCheck } from './tracker-check.ts';
 
@@ -206,9 +206,9 @@ async function hash(
   const { isOwn, peer, view, options, piped, signal, willOffer, leaveOutChanging } = sharing;
   const row = view.hashing(basename(path));
   const { exclude, followLinks, watch } = options;
-  const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks, watch };
-  const onSecrets = secretsWarning(path, exclude ?? [], view);
-  const listeners = { onSecrets, onFound: row.found, onProgress: row.progress };
+  const include = options.include && includedIn(path, options.include);
+  const choices = { trackers: options.announce, isPrivate: options.private, exclude, include, followLinks, watch };
+  const listeners = { onFound: row.found, onProgress: row.progress };
   const request = { ...choices, ...tried, willOffer, leaveOutChanging, ...listeners, signal };
   // The temporary file ends with this command, so the running peer needs a copy.
   const shared = path === piped && !isOwn ? peer.upload(path, request) : peer.share(path, request);

@@ -11,9 +11,11 @@ import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { VERSIONS_FOLDER } from '../../content/signing/version-counter.ts';
-import type { SourceChoices, Tick } from '../../disk/tree/source.ts';
+import { addUp } from '../../disk/tree/exclusions.ts';
+import { type Exclusions, SourceError, type Tick } from '../../disk/tree/source.ts';
 import type { Entry } from '../../paths/entry.ts';
 import { realFolder } from '../peer-folder.ts';
+import { type ChoiceNote, hasExclusions, rememberedIn } from './starting-choices.ts';
 
 /** It is part of the names of the files, so that no release writes to those of another format. */
 const FORMAT = 1;
@@ -21,11 +23,6 @@ const FORMAT = 1;
 const CHOICES_FOLDER = 'choices';
 /** For one folder. The last note with exclusions stays, however old it is. */
 const MAX_NOTES = 16;
-
-export interface ChoiceNote extends SourceChoices {
-  /** The version that was made with exactly these choices. Missing if it may have had further ones. */
-  readonly sha1?: string | undefined;
-}
 
 const byPeer = new WeakMap<Scope, ChoiceNotes>();
 
@@ -39,11 +36,11 @@ export function choiceNotesOf({ scope }: { readonly scope: Scope }, userFolder: 
 /** Returns the choices of a watched path as a note; nothing for any other entry. */
 export function watchedChoicesOf({ saved }: Entry): ChoiceNote[] {
   if (saved?.source?.role !== 'watch') return [];
-  const { sha1, exclude, ticks, followLinks } = saved.source;
-  return [{ sha1, exclude, ticks, followLinks }];
+  const { sha1, exclude, include, ticks, remembered, followLinks } = saved.source;
+  return [{ sha1, exclude, include, ticks, remembered, followLinks }];
 }
 
-/** No method rejects. */
+/** Only `remembered` rejects. */
 export class ChoiceNotes {
   readonly #folder: string;
   readonly #warn: (message: string) => void;
@@ -58,28 +55,30 @@ export class ChoiceNotes {
 
   /** Returns the notes of a folder, the latest last. @param path absolute */
   async of(path: string): Promise<ChoiceNote[]> {
-    const file = this.#fileOf(path);
-    try {
-      return parseNotes(await readFile(file, 'utf8'));
-    } catch (error) {
-      const isMissing = codeOf(error) === 'ENOENT' || codeOf(error) === 'ENOTDIR';
-      if (!isMissing)
-        this.#warn(`cannot read from ${file} what was excluded from ${path}: ${(error as Error).message}`);
+    return await this.#read(path).catch((error) => {
+      this.#warn(error.message);
       return [];
-    }
+    });
+  }
+
+  /**
+   * Returns the exclusions that a share or send must apply.
+   * @throws {SourceError} NOT_READABLE, because sharing without them would expose what they hide
+   */
+  async remembered(path: string): Promise<Exclusions[]> {
+    return rememberedIn(await this.#read(path), path);
   }
 
   /**
    * Notes the choices of a share.
    * @param willOffer a correction is refused without the note, so it must then survive a power cut
    */
-  async add(path: string, { sha1, exclude = [], ticks, followLinks }: ChoiceNote, willOffer = false): Promise<void> {
+  async add(path: string, note: ChoiceNote, willOffer = false): Promise<void> {
     await this.#change(path, willOffer, (notes) => {
-      const same = sha1 === undefined ? undefined : notes.find((each) => each.sha1 === sha1);
-      // Two commands for the same files have one delivery. A pattern of the first may be meant for a file that comes later.
-      const earlier = same?.exclude?.filter((pattern) => !exclude.includes(pattern)) ?? [];
-      const note = { sha1, exclude: [...earlier, ...exclude], ticks: ticks ?? same?.ticks, followLinks };
-      return [...notes.filter((each) => each !== same), note];
+      // Another command may have noted more while this one was hashing.
+      const remembered = addUp([...(note.remembered ?? []), ...rememberedIn(notes, path)]);
+      const others = notes.filter(({ sha1 }) => sha1 === undefined || sha1 !== note.sha1);
+      return [...others, { ...note, root: path, remembered }];
     });
   }
 
@@ -93,7 +92,7 @@ export class ChoiceNotes {
     return this.#writes.run(file, async () => {
       const before = await this.of(path);
       const all = change(before);
-      const excluding = all.findLast(hasExclusions);
+      const excluding = all.findLast((note) => hasExclusions(note) || note.remembered?.length);
       const text = JSON.stringify(all.filter((each, at) => each === excluding || at >= all.length - MAX_NOTES));
       if (isDeepStrictEqual(JSON.parse(text), before)) return true;
       try {
@@ -108,23 +107,31 @@ export class ChoiceNotes {
     });
   }
 
+  async #read(path: string): Promise<ChoiceNote[]> {
+    const file = this.#fileOf(path);
+    try {
+      return parseNotes(await readFile(file, 'utf8'));
+    } catch (cause) {
+      if (codeOf(cause) === 'ENOENT' || codeOf(cause) === 'ENOTDIR') return [];
+      const problem = `cannot read from ${file} what was excluded from ${path}: ${(cause as Error).message}`;
+      throw new SourceError('NOT_READABLE', `${problem}; delete that file, and repeat your exclusions`, { cause });
+    }
+  }
+
   /** A folder has the same notes through every link that leads to it. */
   #fileOf(path: string): string {
     return join(this.#folder, `${hash('sha256', realFolder(path))}.${FORMAT}`);
   }
 }
 
-/** Ticks count even if all are set: they say that the user has taken an exclusion back. */
-export function hasExclusions({ exclude = [], ticks = [] }: SourceChoices): boolean {
-  return exclude.length + ticks.length > 0;
-}
-
 /** @throws if the text is damaged */
 function parseNotes(text: string): ChoiceNote[] {
   const notes = JSON.parse(text);
   const isTick = ({ path, isTicked }: Tick) => typeof path === 'string' && typeof isTicked === 'boolean';
-  const isNote = ({ exclude = [], ticks = [] }: ChoiceNote) =>
-    exclude.every((pattern) => typeof pattern === 'string') && ticks.every(isTick);
+  const isNote = ({ exclude = [], include = [], ticks = [], remembered = [] }: ChoiceNote): boolean =>
+    [...exclude, ...include].every((text) => typeof text === 'string') &&
+    ticks.every(isTick) &&
+    remembered.every(isNote);
   if (!Array.isArray(notes) || !notes.every(isNote)) throw new Error('the file is damaged');
   return notes;
 }

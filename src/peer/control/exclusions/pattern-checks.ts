@@ -1,20 +1,10 @@
-// Finds the two slips that make a command offer too much: a forgotten exclusion, and a pattern that matches nothing.
+// Finds a pattern that matches nothing, because such a slip makes a command offer too much.
 
 import { join } from 'node:path';
 import { pathsOfFiles } from '../../disk/tree/found-files.ts';
-import { excludesItself, IgnoreRules, ignoreRules } from '../../disk/tree/ignore-rules.ts';
-import type { Source, SourceChoices } from '../../disk/tree/source.ts';
+import { excludesItself, IgnoreRules } from '../../disk/tree/ignore-rules.ts';
+import type { Source } from '../../disk/tree/source.ts';
 import { withSpellingsOf } from '../../disk/tree/typed-patterns.ts';
-
-/** Returns the files and links of a source that other choices would leave out. */
-export async function excludedBy({ exclude = [], ticks }: SourceChoices, source: Source): Promise<string[]> {
-  const choices = { exclude: await withSpellingsOf(rootOf(source), exclude), ticks };
-  // Ignore files have had their say in the scan.
-  const isExcluded = ignoreRules({ ...source, choices, ignoreFiles: [] });
-  const files = pathsOfFiles(source.files).filter((path) => isExcluded(path, false));
-  const links = source.links.map(({ path }) => path).filter((path) => isExcluded(path, false));
-  return [...files, ...links].map((path) => path.join('/'));
-}
 
 /** Returns whether a pattern matches a path itself, as in `share * --exclude private`. */
 export function matchesItself(pattern: string, top: Pick<Source, 'folder' | 'name'>): boolean {
@@ -29,7 +19,7 @@ export async function firstMatch(pattern: string, source: Source, ignoresCase = 
   const fold = (text: string) => (ignoresCase ? text.toLowerCase() : text);
   const root = rootOf(source);
   const spellings = await withSpellingsOf(root, [withoutSign(pattern)]);
-  const rules = IgnoreRules.of(fold(root), spellings.map(fold));
+  const rules = IgnoreRules.of(fold(root), { exclude: spellings.map(fold) });
   const isMatch = ({ path, isFolder }: Found) => rules.test(path.map(fold), isFolder) !== undefined;
   const found = entriesOf(source).find(isMatch)?.path.join('/');
   const top = { folder: fold(source.folder), name: fold(source.name) };

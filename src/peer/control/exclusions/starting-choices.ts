@@ -1,31 +1,34 @@
-// Decides from the notes of a folder what its preview leaves out at first. In doubt, a file starts unticked.
+// Decides from the notes of a folder what its next share or send leaves out. In doubt, a file stays out.
 
-import type { SourceChoices } from '../../disk/tree/source.ts';
-import { type ChoiceNote, hasExclusions } from './choice-notes.ts';
+import { addUp, allExclusions } from '../../disk/tree/exclusions.ts';
+import type { Exclusions, SourceChoices } from '../../disk/tree/source.ts';
+
+export interface ChoiceNote extends SourceChoices {
+  /** The version that was made with exactly these choices. Missing if it may have had further ones. */
+  readonly sha1?: string | undefined;
+  /** See `Exclusions`. By default, it is the path by which the notes are read. */
+  readonly root?: string | undefined;
+}
+
+/** Returns the exclusions that hold until the user lifts them. @param notes the latest last @param root absolute */
+export function rememberedIn(notes: readonly ChoiceNote[], root: string): Exclusions[] {
+  // A note without `remembered` has not applied the earlier ones, so it has not lifted them either.
+  const last = notes.findLast((note) => note.remembered !== undefined || hasExclusions(note));
+  return last ? allExclusions(last, last.root ?? root) : [];
+}
 
 /**
- * Joins the choices of the listed version with the last exclusions of any command.
- * @param notes the latest last
- * @param own the one of `notes` that belongs to the listed version, if any
- * @param isCorrection true if machines have that version. Exclusions from before it would take files away from them
+ * Returns the choices for a correction: the exclusions of the delivered version, and later ones. So a command that lifts one for a
+ * colleague does not bring the solutions to a class. The private paths that were named for these machines stay named.
+ * @param own the one of `notes` that belongs to the delivered version
  */
-export function startingChoices(
-  notes: readonly ChoiceNote[],
-  own: ChoiceNote | undefined,
-  isCorrection: boolean,
-): SourceChoices {
-  const last = notes.slice(own && isCorrection ? notes.indexOf(own) : 0).findLast(hasExclusions);
-  const { exclude = [], ticks = [], followLinks } = own ?? {};
-  if (!last || last === own) return { exclude, ticks, followLinks };
-  // Within one list, a later pattern with `!` would bring back what the other command has excluded.
-  const { exclude: lastPatterns = [], ticks: lastTicks = [] } = last;
-  const ownPatterns = exclude.filter((pattern) => !lastPatterns.includes(pattern));
-  const bringsBack = lastPatterns.some((pattern) => pattern.startsWith('!'));
-  // A tick overrules all patterns, also those that the user has typed since.
-  const ownTicks = lastPatterns.length > 0 ? ticks.filter(({ isTicked }) => !isTicked) : ticks;
-  return {
-    exclude: bringsBack ? [...lastPatterns, ...ownPatterns] : [...ownPatterns, ...lastPatterns],
-    ticks: [...ownTicks, ...lastTicks],
-    followLinks,
-  };
+export function choicesToCorrect(notes: readonly ChoiceNote[], own: ChoiceNote, root: string): SourceChoices {
+  const later = rememberedIn(notes.slice(notes.indexOf(own)), root);
+  const remembered = addUp([...allExclusions(own, own.root ?? root), ...later]);
+  return { remembered, named: own.named, followLinks: own.followLinks };
+}
+
+/** Ticks count even if all are set: they say that the user has taken an exclusion back. */
+export function hasExclusions({ exclude = [], ticks = [] }: SourceChoices): boolean {
+  return exclude.length + ticks.length > 0;
 }

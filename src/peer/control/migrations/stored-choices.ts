@@ -2,7 +2,8 @@
 
 import type { Entry } from '../../paths/entry.ts';
 import type { EntryRecord } from '../../paths/entry-record.ts';
-import { type ChoiceNote, choiceNotesOf, hasExclusions, watchedChoicesOf } from '../exclusions/choice-notes.ts';
+import { choiceNotesOf, watchedChoicesOf } from '../exclusions/choice-notes.ts';
+import { type ChoiceNote, hasExclusions } from '../exclusions/starting-choices.ts';
 import type { Peer } from '../peer.ts';
 
 interface FormerRecord extends EntryRecord {
@@ -22,7 +23,14 @@ export async function migrateChoices(entry: Entry, peer: Peer, userFolder: strin
       .filter((each) => each !== undefined)
       .filter(({ sha1 }) => !later.some((note) => note.sha1 === sha1));
     return [
-      ...missing.map(({ sha1, exclude, ticks, followLinks }) => ({ sha1, exclude, ticks, followLinks })),
+      ...missing.map(({ sha1, exclude, include, ticks, remembered, followLinks }) => ({
+        sha1,
+        exclude,
+        include,
+        ticks,
+        remembered,
+        followLinks,
+      })),
       ...later,
     ];
   });

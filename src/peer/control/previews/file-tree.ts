@@ -5,8 +5,8 @@ import { endsStep, type Steps } from '../../../runtime/steps.ts';
 import type { TreeDifferences } from '../../base/manifest/compare-manifests.ts';
 
 import type { Source } from '../../disk/tree/source.ts';
-import { foldersAbove } from '../../disk/tree/ticks.ts';
-import { secretPattern } from '../../disk/tree/well-known-secrets.ts';
+import { foldersAbove, Ticks } from '../../disk/tree/ticks.ts';
+import { isSecretName } from '../../disk/tree/well-known-secrets.ts';
 import { MARK } from '../limits.ts';
 
 /** The copies that editors leave beside a file. The one of an excluded file is as secret as that file. */
@@ -34,6 +34,8 @@ export interface LeafFacts {
   /** The name of the shared file or folder. */
   readonly name: string;
   isReceived(path: string): boolean;
+  /** For secrets that their names do not show. */
+  isSecret?(path: string): boolean;
   /** Default: all are. */
   isTicked?(path: string): boolean;
   /** Between the earlier version and the ticked leaves. */
@@ -54,20 +56,32 @@ export function* leavesOf({ files: { table }, links, folders }: Source): Steps<L
   return leaves;
 }
 
+/** Returns what a scan knows about the private paths that it contains. */
+export function privateFactsOf({ named }: Source): Pick<LeafFacts, 'isReceived' | 'isSecret'> {
+  const testFor = (some: Source['named']) => {
+    const paths = new Ticks(some.map(({ path }) => ({ path, isTicked: true })));
+    return (path: string) => paths.at(path) === true;
+  };
+  return {
+    isReceived: testFor(named.filter(({ reason }) => reason === 'received')),
+    isSecret: testFor(named.filter(({ reason }) => reason !== 'received')),
+  };
+}
+
 export function* withMarks(leaves: readonly Leaf[], facts: LeafFacts): Steps<Leaf[]> {
   const { name, isReceived, isTicked, differences } = facts;
   const setOf = (paths: readonly string[] = []) => new Set(paths.map((path) => path.replace(/\/$/, '')));
   const added = setOf(differences?.added);
   const changed = setOf(differences?.changed);
   const removed = setOf(differences?.removed);
-  const secretFolders = new Map([['', secretPattern(name) !== undefined]]);
+  const secretFolders = new Map([['', isSecretName(name)]]);
   const isSecretFolder = (folder: string): boolean => {
     if (!secretFolders.has(folder)) secretFolders.set(folder, isSecret(folder));
     return secretFolders.get(folder)!;
   };
   const isSecret = (path: string): boolean => {
     const parts = splitPath(path);
-    return secretPattern(parts.name) !== undefined || isSecretFolder(parts.folder);
+    return isSecretName(parts.name) || facts.isSecret?.(path) || isSecretFolder(parts.folder);
   };
   const marked: Leaf[] = [];
   for (const { path, size, marks } of leaves) {

@@ -23,13 +23,11 @@ export interface PreviewFiles {
 export interface FileFacts {
   /** Stands for the empty path of a single file. */
   readonly name: string;
-  /** Default: each marked file. */
-  readonly secrets?: readonly string[];
   readonly differences?: TreeDifferences | undefined;
 }
 
 /** Sums up the ticked leaves. */
-export function describeFiles(leaves: readonly Leaf[], { name, secrets, differences }: FileFacts): PreviewFiles {
+export function describeFiles(leaves: readonly Leaf[], { name, differences }: FileFacts): PreviewFiles {
   const listed = (paths: readonly string[]): FirstPaths => ({
     count: paths.length,
     paths: paths.slice(0, MAX_LISTED).map((each) => each || name),
@@ -39,7 +37,7 @@ export function describeFiles(leaves: readonly Leaf[], { name, secrets, differen
   return {
     size: files.reduce((sum, { size }) => sum + size, 0),
     files: listed(files.map(({ path }) => path)),
-    secrets: listed(secrets ?? marked(MARK.secret)),
+    secrets: listed(marked(MARK.secret)),
     received: listed(marked(MARK.received)),
     changes: differences
       ? { added: listed(differences.added), changed: listed(differences.changed), removed: listed(differences.removed) }

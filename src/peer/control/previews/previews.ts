@@ -12,6 +12,7 @@ import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { SentAgain } from '../../content/signing/hand-outs.ts';
 import type { Source, Tick } from '../../disk/tree/source.ts';
 import { Ticks } from '../../disk/tree/ticks.ts';
+import { isGitConfig, isSecretName } from '../../disk/tree/well-known-secrets.ts';
 import { pathOfPlace } from '../../disk/work-folders/place.ts';
 import { mayExist } from '../../paths/may-exist.ts';
 import { type PathSurvey, type PathSurveyOptions, sourceDigest } from '../../paths/survey-path.ts';
@@ -27,11 +28,11 @@ import type { Peer } from '../peer.ts';
 import { PeerError, unknownContent } from '../peer-error.ts';
 import type { Shares, ShareView } from '../service/shares.ts';
 import { type Addressee, addresseesOf } from './addressees.ts';
-import { byFolder, type Leaf, leavesOf, pathsIn, type TreeFolder, withMarks } from './file-tree.ts';
+import { byFolder, type Leaf, leavesOf, pathsIn, privateFactsOf, type TreeFolder, withMarks } from './file-tree.ts';
 import { describeFiles, type PreviewFiles } from './preview-files.ts';
-import { getsDownloads, type Inbox, looksReceived, receivedIn } from './received-files.ts';
+import { looksReceived, receivedIn } from './received-files.ts';
 import { planToCorrect, planToSend, planToShare, type SendPlan } from './send-plan.ts';
-import { hasTickedFile, isAsShown, type ShownFiles } from './shown-files.ts';
+import { hasTickedFile, isAsShown, privatePathsOf, type ShownFiles } from './shown-files.ts';
 
 /** Previews that are prepared at the same time. Each may hash a large folder. */
 const MAX_UNDER_WAY = 4;
@@ -70,18 +71,16 @@ export interface SendPreview extends PreviewFiles {
   readonly wasSentUnlisted: boolean;
   readonly isPublic: boolean;
   readonly isWatched: boolean;
-  readonly getsDownloads: boolean;
   readonly targets: { to: string[]; mode: ReturnType<typeof shownMode> }[];
   readonly machines: Addressee[];
   readonly dropped: string[];
   readonly otherTargets: string[];
-  readonly tree?: { readonly id?: string; readonly folders: TreeFolder[] };
+  readonly tree?: { readonly id?: string; readonly folders: TreeFolder[]; readonly privatePaths?: string[] };
 }
 
 /** The parts of `PeerService` that previews need. */
 interface SharingService {
   readonly shares: Shares;
-  readonly status: { readonly downloadFolders: readonly string[] };
   toShare(path: string): Promise<string>;
   requireFreeLinks(): void;
 }
@@ -125,10 +124,7 @@ export class Previews {
       if ('content' in request) return await this.#describeContent(request);
       if ('dropped' in request) return await this.#describeDrop(request);
       const plan = await this.#plan(request);
-      const received = 'path' in request && request.withTree ? await this.#untickedReceived(plan.path) : [];
-      // A user who sends a received item itself means it.
-      const inside = received.some(({ path }) => path === '') ? [] : received;
-      const ticks = 'upload' in request ? [] : [...inside, ...(request.ticks ?? [])];
+      const ticks = 'upload' in request ? [] : request.ticks;
       const onFound = (files: number) => {
         progress.filesFound = files;
       };
@@ -159,7 +155,6 @@ export class Previews {
     const choices = withTicks(tree?.choices ?? plan.choices, ticks);
     if (tree ? !hasTickedFile(tree, ticks) : isAllUnticked(choices))
       throw new PeerError('EMPTY', 'no file is ticked; tick at least one');
-    if ('share' in request && request.watch && getsDownloads(path, this.#inbox)) throw publishesArrivals(path);
     const { again, answerTo = '' } = 'path' in request ? request : {};
     const trackers = 'correct' in request ? earlier?.tiers.flat() : undefined;
     const audience = isPublic ? { trackers, watch: isWatched } : { to: targetsOf(plan) };
@@ -192,7 +187,14 @@ export class Previews {
     const service = this.#service;
     if ('upload' in request) {
       const path = service.shares.uploadedFolder(request.upload);
-      return { path, isPublic: false, isWatched: false, orders: [{ to: request.to, mode: 'keep-edits' }], choices: {} };
+      return {
+        path,
+        isPublic: false,
+        isWatched: false,
+        orders: [{ to: request.to, mode: 'keep-edits' }],
+        choices: {},
+        namesAll: true,
+      };
     }
     const plan = await this.#planOfPath(request);
     // The operator may have set a share folder since the first delivery.
@@ -208,36 +210,34 @@ export class Previews {
     const parts = { peer: this.#peer, notes: this.#notes };
     if ('correct' in request) return await planToCorrect(parts, this.#deliveries, request.correct);
     if ('path' in request) return await planToSend(parts, await this.#service.toShare(request.path), request.to);
-    const plan = await planToShare(parts, await this.#service.toShare(request.share), request.watch === true);
-    return { ...plan, choices: withTicks(plan.choices, await this.#untickedReceived(plan.path)) };
-  }
-
-  async #untickedReceived(root: string): Promise<Tick[]> {
-    const received = (await receivedIn(root, this.#inbox)).list.filter(({ isTicked }) => isTicked);
-    return received.map(({ path }) => ({ path, isTicked: false }));
+    return await planToShare(parts, await this.#service.toShare(request.share), request.watch === true);
   }
 
   async #describe(plan: SendPlan, options: PathSurveyOptions): Promise<SendPreview> {
     const withTree = options.withExcluded;
-    const { path, isPublic, isWatched, orders, choices, earlier } = plan;
+    const { path, isPublic, isWatched, orders, choices, namesAll, earlier } = plan;
     if (orders.length > 0) this.#deliveries.prepare();
     const { clock } = this.#peer.scope;
     const answer = { to: targetsOf(plan), keepEdits: orders[0]?.mode === 'keep-edits' };
     const handedOut = isPublic ? [] : await handedOutPatterns(path, answer, this.#deliveries, clock);
-    const survey = await this.#peer.paths.survey(path, { ...choices, ...options, handedOut, earlier });
+    const survey = await this.#peer.paths.survey(path, {
+      ...choices,
+      ...options,
+      isSent: !isPublic,
+      namesAll,
+      handedOut,
+      earlier,
+    });
     if (plan.areChoicesUnknown) requireNoOptions(survey);
     const { source, all = source, differences } = survey;
-    const { name, secrets } = source;
+    const { name } = source;
     const isFolder = source.folders.length > 0;
-    const inbox = this.#inbox;
-    const received = await receivedIn(path, inbox);
     const included = await this.#inTurns(leavesOf(source));
     const paths = all === source ? undefined : await this.#inTurns(pathsIn(included));
     const isSingleUnticked = !isFolder && isAllUnticked(choices);
     const listed = all === source ? included : await this.#inTurns(leavesOf(all));
-    const isReceived = (each: string) => received.at(each) === true;
     const isTicked = (each: string) => (paths?.has(each) ?? true) && !isSingleUnticked;
-    const leaves = await this.#inTurns(withMarks(listed, { name, differences, isReceived, isTicked }));
+    const leaves = await this.#inTurns(withMarks(listed, { name, differences, ...privateFactsOf(all), isTicked }));
     const folders = withTree ? await this.#inTurns(byFolder(leaves)) : undefined;
     const token = this.#tokenOf(plan, source);
     const { added = [], changed = [], removed = [] } = differences ?? {};
@@ -249,17 +249,18 @@ export class Previews {
       token,
       path,
       isFolder,
-      ...describeFiles(leaves, { name, secrets, differences }),
+      ...describeFiles(leaves, { name, differences }),
       leftOut: groupLeftOut(leftOut),
       wasSent,
       wasSentUnlisted: wasSent && !earlier,
       isPublic,
       isWatched,
-      getsDownloads: isFolder && getsDownloads(path, inbox),
       ...(await this.#audience(orders, !plan.isPublic)),
       dropped: added.length + changed.length + removed.length > 0 ? otherTargets : [],
       otherTargets,
-      ...(folders && { tree: { id: this.#keepTree(plan, token, all, leaves), folders } }),
+      ...(folders && {
+        tree: { id: this.#keepTree(plan, token, all, leaves), folders, privatePaths: privatePathsOf(all) },
+      }),
     };
   }
 
@@ -270,25 +271,26 @@ export class Previews {
     const { download, place, sent } = content;
     if (!download || !place) throw new PeerError('NOT_COMPLETE', 'its files are not known yet; wait for the download');
     const path = pathOfPlace(place);
-    const inbox = this.#inbox;
-    const received = await receivedIn(path, inbox);
     const { files } = download.info;
     const leafAt = (index: number) => ({ path: sharedPathOf(files, index), size: files.lengthOf(index), marks: 0 });
-    const facts = { name: place.savedAs, isReceived: (each: string) => received.at(each) === true };
+    const facts = { name: place.savedAs, isReceived: receivedIn(path, this.#peer.own) };
     const leaves = await this.#inTurns(withMarks(Array.from(files.stored(), leafAt), facts));
     const isWatched = !sent && this.#peer.paths.isWatched(path);
     const { isFolder } = download.info;
     const fixed = await this.#describeFixed(leaves, place.savedAs, to);
-    return { ...fixed, path, isFolder, isPublic: !sent, isWatched, getsDownloads: getsDownloads(path, inbox) };
+    return { ...fixed, path, isFolder, isPublic: !sent, isWatched };
   }
 
   /** The browser then uploads only the ticked files. */
   async #describeDrop({ dropped, to }: DropRequest): Promise<SendPreview> {
-    const inbox = this.#inbox;
-    const isReceived = (path: string) => looksReceived(path, inbox);
-    const isTicked = (path: string) => to !== undefined || !isReceived(path);
+    const received = this.#peer.contents.all.filter(({ sent, sharedPath }) => sent && sharedPath === undefined);
+    const isReceived = (path: string) => looksReceived(path, received) !== undefined;
+    // The first name is that of what the user has dropped. The text of a file is not known yet.
+    const isSecret = (path: string) => path.split('/').slice(1).some(isSecretName) || isGitConfig(path);
+    const isTicked = (path: string) =>
+      to ? looksReceived(path, received) !== 'inside' : !isReceived(path) && !isSecret(path);
     const leaves = dropped.map((each) => ({ ...each, marks: 0 }));
-    const marked = await this.#inTurns(withMarks(leaves, { name: '', isReceived, isTicked }));
+    const marked = await this.#inTurns(withMarks(leaves, { name: '', isReceived, isSecret, isTicked }));
     return await this.#describeFixed(marked, '', to);
   }
 
@@ -304,7 +306,6 @@ export class Previews {
       wasSentUnlisted: false,
       isPublic: to === undefined,
       isWatched: false,
-      getsDownloads: false,
       ...(await this.#audience(to ? [{ to, mode: 'plain' }] : [], false)),
       dropped: [],
       otherTargets: [],
@@ -338,13 +339,6 @@ export class Previews {
   /** A method of its own, so that the timer holds on to no tree. */
   #forgetLater(id: string): void {
     this.#peer.scope.after(TREE_MS, () => this.#trees.delete(id)).unref();
-  }
-
-  get #inbox(): Inbox {
-    const downloads = this.#peer.contents.all.flatMap(({ place, sharedPath, sent }) =>
-      place && sharedPath === undefined ? { ...place, sentBy: sent?.from } : [],
-    );
-    return { folders: this.#service.status.downloadFolders, downloads };
   }
 
   #tokenOf(plan: SendPlan, source: Source): string {
@@ -400,11 +394,6 @@ function requireNoOptions({ source, differences }: PathSurvey): void {
     'UNKNOWN_OPTIONS',
     `your peer does not know with which options you sent ${source.name}, so it cannot tell whether to send ${firstPaths(doubtful)}; repeat your command once, or remove ${source.name} from your list and send it anew`,
   );
-}
-
-function publishesArrivals(path: string): PeerError {
-  const why = 'because files that other machines send you privately are saved there';
-  return new PeerError('NOT_ALLOWED', `each change of ${path} cannot be published, ${why}; choose another folder`);
 }
 
 function outOfDate(path: string): PeerError {

@@ -10,7 +10,7 @@ import { withOrders } from '../deliveries/equal-paths.ts';
 import { pinnedRecord } from '../deliveries/pinned-record.ts';
 import type { ChoiceNotes } from '../exclusions/choice-notes.ts';
 import { watchedChoicesOf } from '../exclusions/choice-notes.ts';
-import { startingChoices } from '../exclusions/starting-choices.ts';
+import { choicesToCorrect, rememberedIn } from '../exclusions/starting-choices.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError, unknownContent } from '../peer-error.ts';
 
@@ -22,8 +22,10 @@ export interface SendPlan {
   /** The latest first. A plain share has none. */
   readonly orders: readonly DeliveryOrder[];
   readonly choices: SourceChoices;
+  /** True if the user has named each file, by uploading it. */
+  readonly namesAll?: boolean;
   /** True if machines have `earlier`, and nobody knows what it has left out. */
-  readonly areChoicesUnknown?: boolean;
+  readonly areChoicesUnknown?: boolean | undefined;
   /** The version that this one replaces. */
   readonly earlier?: PeerContent | undefined;
 }
@@ -36,9 +38,11 @@ export interface PlanParts {
 export async function planToSend({ peer, notes }: PlanParts, path: string, to: readonly string[]): Promise<SendPlan> {
   const entry = peer.paths.entries.atPath(path);
   const earlier = ownVersions(entry).findLast(({ sent }) => sent);
-  const choices = await choicesFor(entry, notes, earlier);
+  const { choices: former, areChoicesUnknown } = await choicesFor(entry, notes, earlier);
+  // These may be other machines.
+  const choices = { ...former, named: undefined };
   const orders = [{ to, mode: 'keep-edits' } as const];
-  return { path: entry.path, isPublic: false, isWatched: false, orders, ...choices, earlier };
+  return { path: entry.path, isPublic: false, isWatched: false, orders, choices, areChoicesUnknown, earlier };
 }
 
 export async function planToShare({ peer, notes }: PlanParts, path: string, watch: boolean): Promise<SendPlan> {
@@ -98,7 +102,12 @@ async function choicesFor(
   const isDelivered = delivered !== undefined;
   // A single file leaves nothing out, and has no notes.
   const areChoicesUnknown = isDelivered && !own && delivered.download?.info.isFolder !== false;
-  return { choices: startingChoices(all, own, isDelivered), areChoicesUnknown };
+  const root = entry.path!;
+  const choices =
+    own && isDelivered
+      ? choicesToCorrect(all, own, root)
+      : { remembered: rememberedIn(all, root), followLinks: own?.followLinks };
+  return { choices, areChoicesUnknown };
 }
 
 function notCorrectable(why: string): PeerError {

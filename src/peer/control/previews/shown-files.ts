@@ -5,13 +5,18 @@ import { compareTables } from '../../../bittorrent/files/compare-tables.ts';
 import { countOf, filterRuns } from '../../../bittorrent/files/file-runs.ts';
 import { isAlike } from '../../disk/tree/found-files.ts';
 import type { Source, Tick } from '../../disk/tree/source.ts';
-import { Ticks } from '../../disk/tree/ticks.ts';
+import { foldersAbove, Ticks } from '../../disk/tree/ticks.ts';
 
 export interface ShownFiles {
   /** The scan with the excluded files too. */
   readonly all: Source;
   /** The paths that were shown without a tick. */
   readonly unticked: ReadonlySet<string>;
+}
+
+/** Returns the paths that need a tick of their own. @param all see `ShownFiles` */
+export function privatePathsOf({ named }: Source): string[] {
+  return named.map(({ path }) => path).filter((path) => path !== '');
 }
 
 export function hasTickedFile(shown: ShownFiles, ticks: readonly Tick[]): boolean {
@@ -48,7 +53,14 @@ function textOf({ path, target }: Source['links'][number]): string {
   return JSON.stringify([path, target]);
 }
 
-function tickedIn({ unticked }: ShownFiles, list: readonly Tick[]): (path: string) => boolean {
+/** A tick above a private path does not name it. */
+function tickedIn({ all, unticked }: ShownFiles, list: readonly Tick[]): (path: string) => boolean {
   const ticks = new Ticks(list);
-  return (path) => ticks.at(path) ?? !unticked.has(path);
+  const named = new Set(ticks.list.map(({ path }) => path));
+  const guarded = new Set(privatePathsOf(all));
+  const isUnnamed = (path: string) => {
+    const nearest = [path, ...foldersAbove(path)].find((each) => named.has(each) || guarded.has(each));
+    return nearest === undefined || !named.has(nearest);
+  };
+  return (path) => !(unticked.has(path) && isUnnamed(path)) && (ticks.at(path) ?? true);
 }

@@ -144,6 +144,7 @@ export class PeerService {
     this.#deliveries.questions.isShown = true;
     this.#downloads = [downloads, ...otherFolders];
     this.#shareFolder = shareFolder === undefined ? undefined : new ShareFolder(shareFolder);
+    if (this.#shareFolder && peer.own) peer.own.isLocked = true;
     this.#browsed = this.#shareFolder ?? homeOf(homeFolder);
     this.#uploads = new UploadFolder(uploadFolder, scope.random);
     this.#scope = scope.child();

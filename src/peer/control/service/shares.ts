@@ -19,8 +19,6 @@ const MAX_RECEIVING = 4;
 const MAX_UNDER_WAY = 1_000;
 /** Number of finished shares that stay in the list. */
 const MAX_KEPT = 100;
-/** Maximum number of well-known secrets that a share names. */
-const MAX_SECRETS = 1_000;
 
 /** The progress of a share. `ShareSchema` describes the fields. */
 export interface ShareView {
@@ -35,7 +33,6 @@ export interface ShareView {
   sha1: string | null;
   skipped: number;
   leftOut: LeftOutGroup[];
-  secrets: string[];
   error: { code: string; message: string } | null;
 }
 
@@ -44,12 +41,12 @@ type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 export interface TorrentChoices
   extends Pick<
       ShareOptions,
-      'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch' | 'willOffer' | 'leaveOutChanging'
+      'trackers' | 'isPrivate' | 'exclude' | 'include' | 'followLinks' | 'watch' | 'willOffer' | 'leaveOutChanging'
     >,
     TryOptions,
     Confirming,
     Pick<SendOptions, 'update' | 'keepEdits' | 'keepOthers'>,
-    Pick<SharePathOptions, 'checkSource' | 'ticks'> {
+    Pick<SharePathOptions, 'checkSource' | 'ticks' | 'named' | 'remembered'> {
   /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */
   readonly areChoicesUnknown?: boolean | undefined;
   /** Sends it privately to these machines, instead of sharing it with everybody. */
@@ -227,7 +224,6 @@ export class Shares {
       sha1: null,
       skipped: 0,
       leftOut: [],
-      secrets: [],
       error: null,
     };
     const job = { view, scope: this.#scope.child(), choices };
@@ -265,9 +261,6 @@ export class Shares {
     job.hashed = await this.#hashFiles(view.path, {
       ...choices,
       signal: scope.signal,
-      onSecrets: (paths) => {
-        view.secrets = paths.slice(0, MAX_SECRETS);
-      },
       onFound: (files) => {
         view.filesFound = files;
       },

@@ -1,10 +1,11 @@
 import { join } from 'node:path';
 import { isDeletedName } from '../deleted-names.ts';
+import { ownExclusions, patternsOf, stillRemembered } from './exclusions.ts';
 import { GitPatterns } from './git-patterns.ts';
 import { isOwnName } from './own-names.ts';
-import type { Source, Tick } from './source.ts';
+import type { Exclusions, Source, SourceChoices } from './source.ts';
 import { Ticks } from './ticks.ts';
-import { meaningsOf, nameIn } from './typed-patterns.ts';
+import { nameIn } from './typed-patterns.ts';
 
 /** Lists what is not shared of its folder, in the syntax of `.gitignore`. */
 export const IGNORE_FILE = '.swarmkeeperignore';
@@ -17,23 +18,32 @@ interface Level {
   readonly patterns: GitPatterns;
 }
 
+type Unwanted = Level['reason'] | 'excluded-before';
+
 /** The patterns that hold in one folder. Ticks decide first, then as in git the command line, and then the nearest ignore file. */
 export class IgnoreRules {
   /** In the order of their precedence. */
   readonly #levels: readonly Level[];
   readonly #ticks: Ticks | undefined;
+  /** Those of earlier commands. Any of them can exclude a path, whatever the others say. */
+  readonly #remembered: readonly IgnoreRules[];
 
   /** Returns the rules of a shared folder before its ignore file is read. @param root its absolute path */
-  static of(root: string, exclude: readonly string[] = [], tickList: readonly Tick[] = []): IgnoreRules {
-    const ticks = tickList.length > 0 ? new Ticks(tickList) : undefined;
-    if (exclude.length === 0) return new IgnoreRules([], ticks);
-    const patterns = GitPatterns.of(exclude.flatMap((pattern) => meaningsOf(pattern, root)));
-    return new IgnoreRules([{ reason: 'excluded', depth: 0, patterns }], ticks);
+  static of(root: string, choices: SourceChoices): IgnoreRules {
+    const remembered = stillRemembered(choices).map((set) => IgnoreRules.#ofSet(set, []));
+    return IgnoreRules.#ofSet(ownExclusions(choices, root), remembered);
   }
 
-  private constructor(levels: readonly Level[], ticks: Ticks | undefined) {
+  static #ofSet({ root, exclude, ticks }: Exclusions, remembered: readonly IgnoreRules[]): IgnoreRules {
+    const levels: Level[] =
+      exclude.length > 0 ? [{ reason: 'excluded', depth: 0, patterns: patternsOf(exclude, root) }] : [];
+    return new IgnoreRules(levels, ticks.length > 0 ? new Ticks(ticks) : undefined, remembered);
+  }
+
+  private constructor(levels: readonly Level[], ticks: Ticks | undefined, remembered: readonly IgnoreRules[]) {
     this.#ticks = ticks;
     this.#levels = levels;
+    this.#remembered = remembered;
   }
 
   /**
@@ -41,7 +51,13 @@ export class IgnoreRules {
    * @param path inside the shared folder
    * @param mayBeFolder true also for a link that has yet to be followed
    */
-  test(path: readonly string[], isFolder: boolean, mayBeFolder = isFolder): Level['reason'] | undefined {
+  test(path: readonly string[], isFolder: boolean, mayBeFolder = isFolder): Unwanted | undefined {
+    const reason = this.#testOwn(path, isFolder, mayBeFolder);
+    if (reason || this.#remembered.length === 0) return reason;
+    return this.#remembered.some((rules) => rules.test(path, isFolder, mayBeFolder)) ? 'excluded-before' : undefined;
+  }
+
+  #testOwn(path: readonly string[], isFolder: boolean, mayBeFolder: boolean): Level['reason'] | undefined {
     const isTicked = this.#isTicked(path, mayBeFolder);
     if (isTicked === false) return 'excluded';
     for (const level of this.#levels) {
@@ -66,7 +82,7 @@ export class IgnoreRules {
       const patterns = GitPatterns.of(listed);
       levels.splice(levels[0]?.reason === 'excluded' ? 1 : 0, 0, { reason: 'ignored', depth: folder.length, patterns });
     }
-    return new IgnoreRules(levels, this.#ticks);
+    return new IgnoreRules(levels, this.#ticks, this.#remembered);
   }
 
   #isTicked(path: readonly string[], mayBeFolder: boolean): boolean | undefined {
@@ -81,10 +97,11 @@ export function ignoreRules(
   source: Pick<Source, 'folder' | 'name' | 'choices' | 'ignoreFiles' | 'leftOut'>,
 ): (path: readonly string[], isFolder: boolean) => boolean {
   const listed = new Map(source.ignoreFiles.map(({ folder, patterns }) => [folder.join('/'), patterns]));
-  const top = IgnoreRules.of(join(source.folder, source.name), source.choices.exclude, source.choices.ticks);
+  const top = IgnoreRules.of(join(source.folder, source.name), source.choices);
   const known = new Map<string, IgnoreRules>();
-  // A data folder changes all the time.
-  const own = new Set(source.leftOut.filter(({ reason }) => reason === 'own-data').map(({ path }) => path));
+  // A data folder changes all the time, and so does an item while it arrives.
+  const kept = source.leftOut.filter(({ reason }) => reason === 'own-data' || reason === 'received');
+  const own = new Set(kept.map(({ path }) => path));
   return (path, isFolder) => {
     let rules = top;
     return path.some((name, depth) => {
@@ -110,7 +127,7 @@ export function excludesItself(
 ): boolean {
   if (isFolder && exclude.some((pattern) => pattern.startsWith('!'))) return false;
   const names = exclude.flatMap((pattern) => nameIn(folder, pattern));
-  return name !== '' && IgnoreRules.of('', names).test([name], isFolder) !== undefined;
+  return name !== '' && IgnoreRules.of('', { exclude: names }).test([name], isFolder) !== undefined;
 }
 
 function textOf(path: readonly string[], { depth }: Level, isFolder: boolean): string {

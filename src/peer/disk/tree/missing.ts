@@ -5,7 +5,23 @@ import { fileIn } from './found-files.ts';
 import type { Source } from './source.ts';
 
 /** The user has asked for these, or expects them. */
-const EXCLUDED: ReadonlySet<string> = new Set(['excluded', 'ignored', 'own-data', 'outside-link', 'temporary']);
+const EXCLUDED: ReadonlySet<string> = new Set([
+  'excluded',
+  'excluded-before',
+  'ignored',
+  'own-data',
+  'secret',
+  'received',
+  'outside-link',
+  'temporary',
+]);
+
+/** A preview shows these without a tick. */
+const UNTICKED: ReadonlySet<string> = new Set(['excluded', 'excluded-before', 'secret', 'received']);
+
+export function canBeIncluded({ reason }: { readonly reason: string }): boolean {
+  return UNTICKED.has(reason);
+}
 
 export function isMissing({ reason }: { readonly reason: string }): boolean {
   return !EXCLUDED.has(reason);

@@ -1,7 +1,7 @@
-// Recognises Swarmkeeper's own keys, tokens and data folders, which are never shared or sent. Other processes of the user may have other
+// Recognises Swarmkeeper's own keys, tokens, backups and data folders. Other processes of the user may have other
 // options, so it also knows them by their looks.
 
-import { type BigIntStats, existsSync, statSync } from 'node:fs';
+import { type BigIntStats, closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { readMemberKey } from '../../../cluster/transport/read-member-key.ts';
@@ -26,6 +26,8 @@ const PATH_KEYS = { name: /^places\.key(?:\.|$)/, bytes: 32n };
 const TOKENS = { suffix: '.token', maxBytes: 1_024n };
 /** The digits of a key, and a line end. */
 const BARE_KEY_BYTES = [64n, 65n, 66n];
+/** The backup of a tracker has the passkeys of its users. It is written for its owner alone, under any name. */
+const BACKUPS = { start: Buffer.from('{"format":"swarmkeeper-backup"'), name: /backup|\.bak/i, otherUsers: 0o077n };
 
 /** What this process knows to be its own. */
 export interface OwnData {
@@ -33,6 +35,10 @@ export interface OwnData {
   readonly paths: readonly string[];
   /** Its key, which may have come from a file with any name. The user can replace it while the peer runs. */
   key?: MemberKey | null | undefined;
+  /** Data folders of peers, whose records say what has arrived by `send`. This peer writes to the first one. */
+  readonly receivers?: readonly string[] | undefined;
+  /** True if the operator has confined this peer to a share folder. Its users then cannot name our own data. */
+  isLocked?: boolean | undefined;
 }
 
 /** All paths are absolute and without links. */
@@ -47,7 +53,7 @@ export class OwnDataCheck {
   }
 
   isSecretFile(fullPath: string, stats: BigIntStats): boolean {
-    if (this.#isKnown(stats)) return true;
+    if (this.#isKnown(stats) || isBackup(fullPath, stats)) return true;
     if (fullPath.endsWith(TOKENS.suffix)) return stats.size <= TOKENS.maxBytes;
     if (stats.size === PATH_KEYS.bytes) return PATH_KEYS.name.test(basename(fullPath));
     // The digits alone could be a checksum.
@@ -86,6 +92,23 @@ export class OwnDataCheck {
 /** Returns whether an entry of a data folder is Swarmkeeper's. */
 export function isOwnEntry(name: string): boolean {
   return OWN_ENTRIES.some((entries) => entries.test(name));
+}
+
+/** Opening every file would double the time of a scan, so only a name or a mode that fits costs a look. */
+function isBackup(fullPath: string, { mode, size }: BigIntStats): boolean {
+  const { start, name, otherUsers } = BACKUPS;
+  if (size < start.length || ((mode & otherUsers) !== 0n && !name.test(basename(fullPath)))) return false;
+  return orNothing(() => firstBytes(fullPath, start.length).equals(start)) === true;
+}
+
+function firstBytes(fullPath: string, count: number): Buffer {
+  const bytes = Buffer.alloc(count);
+  const file = openSync(fullPath, 'r');
+  try {
+    return bytes.subarray(0, readSync(file, bytes));
+  } finally {
+    closeSync(file);
+  }
 }
 
 function statsOf(path: string): BigIntStats | undefined {

@@ -27,8 +27,9 @@ import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';
 import { readIgnoreFile } from './ignore-file.ts';
 import { IGNORE_FILE, IgnoreRules } from './ignore-rules.ts';
 import { ListedTree } from './listed-tree.ts';
-import { isOwnEntry, OwnDataCheck } from './own-data.ts';
+import { isOwnEntry } from './own-data.ts';
 import { isOwnName } from './own-names.ts';
+import { PrivatePaths, type PrivateReason } from './private-paths.ts';
 import {
   type FoundFile,
   type FoundFolder,
@@ -42,7 +43,6 @@ import {
   SourceError,
 } from './source.ts';
 import { endOfLink, namesBelow, type Root, realPathOf } from './source-links.ts';
-import { secretPattern } from './well-known-secrets.ts';
 
 /** Bytes of a file's entry in a torrent, at least, without its names: `d6:lengthi0e4:pathlee`. */
 const ENTRY_BYTES = 21;
@@ -71,7 +71,7 @@ export interface ScannedFolder {
   readonly folders: FoundFolder[];
   readonly links: ManifestLink[];
   readonly leftOut: LeftOut[];
-  readonly secrets: string[];
+  readonly named: LeftOut[];
   readonly ignoreFiles: IgnoreFile[];
   /** Whether a link inside the folder was followed. */
   hasFollowed: boolean;
@@ -86,12 +86,16 @@ interface Inside extends Root {
   /** Bytes that its path leaves for a name. */
   readonly room: number;
   readonly isDataFolder: boolean;
+  /** Defined if it is private, and is entered only for a path that the user has named. */
+  readonly keptAs: PrivateReason | undefined;
 }
 
 /** A file or folder that is shared, if it can be read. */
 interface Entry extends Root {
   readonly isFolder: boolean;
   readonly isFollowed: boolean;
+  /** Defined if a folder around it, or around the end of its link, makes it private. */
+  readonly around: PrivateReason | undefined;
   /** Sorts it among its neighbours as whole paths are sorted. */
   readonly key: string;
 }
@@ -140,13 +144,14 @@ class Scan {
     folders: [],
     links: [],
     leftOut: [],
-    secrets: [],
+    named: [],
     ignoreFiles: [],
     hasFollowed: false,
     hasHardLinks: false,
   };
   readonly #user = BigInt(process.geteuid?.() ?? -1);
-  readonly #own: OwnDataCheck;
+  readonly #root: Root;
+  readonly #private: PrivatePaths;
   /** Is asked about a link that leads outside through another one, which may be excluded. */
   readonly #worksInCopy: (link: readonly string[]) => boolean;
   /** For each device, whether it is an SMB share. */
@@ -158,16 +163,17 @@ class Scan {
   constructor(scan: FolderScan, worksInCopy: (link: readonly string[]) => boolean) {
     this.#worksInCopy = worksInCopy;
     this.#scan = scan;
-    this.#own = new OwnDataCheck(scan.own);
-    this.#name = basename(resolve(scan.path));
+    const whole = resolve(scan.path);
+    this.#root = { fullPath: realPathOf(whole) ?? whole, path: [] };
+    this.#private = new PrivatePaths(this.#root.fullPath, scan);
+    this.#name = basename(whole);
   }
 
   run(): ScannedFolder {
-    const { path, exclude, ticks } = this.#scan;
-    const whole = resolve(path);
-    const root = { fullPath: realPathOf(whole) ?? whole, path: [] };
+    const { path } = this.#scan;
+    const root = this.#root;
     try {
-      this.#enter(root, IgnoreRules.of(whole, exclude, ticks), [root]);
+      this.#enter(root, IgnoreRules.of(resolve(path), this.#scan), [root]);
     } catch (cause) {
       throw notReadable(path, cause);
     }
@@ -176,8 +182,11 @@ class Scan {
     return { ...this.#found, folders: byPath(folders), links: byPath(links) };
   }
 
-  /** @throws the system's error if the folder itself cannot be read; {@link SourceError} */
-  #enter({ fullPath, path }: Root, outer: IgnoreRules, roots: readonly Root[]): void {
+  /**
+   * @param reason see `Inside.keptAs`
+   * @throws the system's error if the folder itself cannot be read; {@link SourceError}
+   */
+  #enter({ fullPath, path }: Root, outer: IgnoreRules, roots: readonly Root[], reason?: PrivateReason): void {
     if (path.length >= MAX_PATH_NAMES) {
       throw new SourceError(
         'TOO_DEEP',
@@ -190,19 +199,20 @@ class Scan {
     // It may have become a link since its parent was listed. Like any entry that is newer than that list, the link is not shared.
     if (!lstatSync(fullPath).isDirectory()) return;
     const names = listed.map(({ name }) => name.toString());
-    const isDataFolder = this.#own.isDataFolder(fullPath, stats, names);
-    if (isDataFolder && path.length > 0) {
+    const isDataFolder = this.#private.own.isDataFolder(fullPath, stats, names);
+    const isKept = isDataFolder && path.length > 0 && !this.#private.isAllowed(path.join('/'), 'own-data');
+    const keptAs = isKept ? 'own-data' : reason;
+    if (isKept && this.#private.staysWhole(path.join('/'), 'own-data')) {
       this.#leaveOut(path, 'own-data');
       return;
     }
-    this.#noteSecret(path);
     this.#found.folders.push(foundFolder(path, stats, this.#scan.beganNs));
     this.#requireRoom();
     const hasIgnoreFile = listed[names.indexOf(IGNORE_FILE)]?.isDirectory() === false;
     const patterns = hasIgnoreFile ? this.#ownPatterns({ fullPath, path }) : undefined;
     if (patterns) this.#found.ignoreFiles.push({ folder: path, patterns });
     const room = MAX_PATH_BYTES - Buffer.byteLength([this.#name, ...path, ''].join('/'));
-    const folder = { fullPath, path, roots, room, isDataFolder, rules: outer.inside(path, patterns) };
+    const folder = { fullPath, path, roots, room, isDataFolder, keptAs, rules: outer.inside(path, patterns) };
     const { only } = this.#scan;
     const wanted = only ? listed.filter((_, index) => only.has([...path, names[index]].join('/'))) : listed;
     const chosen = wanted.map((each) => this.#choose(each, folder));
@@ -211,12 +221,23 @@ class Scan {
     for (const entry of entries) {
       if (this.#scan.isCancelled()) throw new SourceError('ABORTED', 'hashing was cancelled');
       try {
-        if (entry.isFolder) this.#enter(entry, folder.rules, entry.isFollowed ? [...roots, entry] : roots);
-        else this.#addFile(entry, folderBytes);
+        this.#add(entry, folder, folderBytes);
       } catch (error) {
         this.#failed(entry, error);
       }
     }
+  }
+
+  /** The list comes first, so that a secret is excluded rather than missing if it cannot be read. */
+  #add(entry: Entry, { rules, roots }: Inside, folderBytes: number): void {
+    const { path, fullPath, isFolder, isFollowed, around } = entry;
+    const stats = lstatSync(fullPath, BIG);
+    const reason = around === 'own-data' ? around : (this.#private.reasonFor(fullPath, stats, path.at(-1)) ?? around);
+    const keptAs = reason && !this.#private.isAllowed(path.join('/'), reason) ? reason : undefined;
+    if (reason && !keptAs) this.#found.named.push({ path: path.join('/'), reason });
+    if (keptAs && (!isFolder || this.#private.staysWhole(path.join('/'), keptAs))) this.#leaveOut(path, keptAs);
+    else if (isFolder) this.#enter(entry, rules, isFollowed ? [...roots, entry] : roots, keptAs);
+    else this.#addFile(entry, stats, folderBytes);
   }
 
   #ownPatterns({ fullPath, path }: Root): string[] {
@@ -234,11 +255,12 @@ class Scan {
     const isFolder = listed.isDirectory();
     const unwanted = folder.rules.test(path, isFolder, isFolder || listed.isSymbolicLink());
     if (unwanted) return this.#leaveOut(path, unwanted);
+    const around = folder.isDataFolder && isOwnEntry(name) ? 'own-data' : folder.keptAs;
+    if (around && this.#private.staysWhole(path.join('/'), around)) return this.#leaveOut(path, around);
     const isValid = isText(listed.name) && isStorable(name, LOCAL_PATHS) && utf8Bytes(name) <= folder.room;
     if (!isValid) return this.#leaveOut(path, 'invalid-name');
     if (isOwnName(name) || isDeletedName(name)) return this.#leaveOut(path, 'temporary');
-    if (folder.isDataFolder && isOwnEntry(name)) return this.#leaveOut(path, 'own-data');
-    if (isFolder || listed.isFile()) return entryOf({ path, fullPath }, isFolder, false);
+    if (isFolder || listed.isFile()) return entryOf({ path, fullPath }, isFolder, false, around);
     if (!listed.isSymbolicLink()) return this.#leaveOut(path, 'special-file');
     try {
       return this.#chooseLink({ path, fullPath }, folder);
@@ -260,10 +282,11 @@ class Scan {
     if (folder.roots.some((root) => namesBelow(end.fullPath, root.fullPath))) return this.#leaveOut(path, 'link-loop');
     const unwanted = folder.rules.test(path, stats.isDirectory());
     if (unwanted) return this.#leaveOut(path, unwanted);
-    if (this.#own.covers(end.fullPath)) return this.#leaveOut(path, 'own-data');
+    const around = this.#private.reasonBehindLink(end.fullPath) ?? folder.keptAs;
+    if (around && this.#private.staysWhole(path.join('/'), around)) return this.#leaveOut(path, around);
     this.#found.hasFollowed = true;
     if (end.innerTarget && this.#worksInCopy(path)) return this.#addLink({ path, fullPath }, end.innerTarget);
-    return entryOf({ path, fullPath: end.fullPath }, stats.isDirectory(), true);
+    return entryOf({ path, fullPath: end.fullPath }, stats.isDirectory(), true, around);
   }
 
   #addLink({ path, fullPath }: Root, target: string): undefined {
@@ -274,8 +297,7 @@ class Scan {
     return undefined;
   }
 
-  #addFile({ path, fullPath }: Entry, folderBytes: number): void {
-    const stats = lstatSync(fullPath, BIG);
+  #addFile({ path, fullPath }: Entry, stats: BigIntStats, folderBytes: number): void {
     if (!stats.isFile()) {
       this.#leaveOut(path, 'special-file');
       return;
@@ -289,11 +311,6 @@ class Scan {
     if (isOnShare || !this.#isOwnAndReadable(stats)) {
       closeSync(openSync(fullPath, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)));
     }
-    if (this.#own.isSecretFile(fullPath, stats)) {
-      this.#leaveOut(path, 'own-data');
-      return;
-    }
-    this.#noteSecret(path);
     if (hasPadName(path)) {
       // No client stores such a file, and all take it for zeros.
       this.#leaveOut(path, 'invalid-name');
@@ -305,14 +322,6 @@ class Scan {
     this.#bytes += ENTRY_BYTES + folderBytes + nameBytes(path.at(-1)!);
     if (this.#bytes > LIST_LIMITS.bytes) throw listTooLong(this.#scan.path);
     this.#scan.onFile(foundFile(path, stats, this.#scan.beganNs));
-  }
-
-  #noteSecret(path: readonly string[]): void {
-    const { secrets } = this.#found;
-    if (path.length === 0 || secretPattern(path.at(-1)!) === undefined) return;
-    // A folder stands for everything in it.
-    const text = path.join('/');
-    if (secrets.length === 0 || !text.startsWith(`${secrets.at(-1)}/`)) secrets.push(text);
   }
 
   #isOnSmbShare(fullPath: string, { dev }: BigIntStats): boolean {
@@ -346,8 +355,8 @@ class Scan {
   }
 }
 
-function entryOf({ path, fullPath }: Root, isFolder: boolean, isFollowed: boolean): Entry {
-  return { path, fullPath, isFolder, isFollowed, key: path.at(-1) + (isFolder ? '/' : '') };
+function entryOf({ path, fullPath }: Root, isFolder: boolean, isFollowed: boolean, around: Entry['around']): Entry {
+  return { path, fullPath, isFolder, isFollowed, around, key: path.at(-1) + (isFolder ? '/' : '') };
 }
 
 /** Names are bytes only if one of them may not be UTF-8, because bytes cost much more than text. */

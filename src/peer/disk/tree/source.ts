@@ -9,9 +9,15 @@ import type { OwnData } from './own-data.ts';
 
 export interface SourceChoices {
   readonly exclude?: readonly string[] | undefined;
+  /** Inside the shared folder, with slashes. The empty path stands for that folder. */
+  readonly include?: readonly string[] | undefined;
   readonly followLinks?: boolean | undefined;
-  /** Only previews have these. They overrule `exclude`, but no ignore file. */
+  /** Only previews have these. They overrule `exclude` and `remembered`, but no ignore file. */
   readonly ticks?: readonly Tick[] | undefined;
+  /** The private paths that the user has named for the version that this one corrects. Unlike `include`, they lift no exclusion. */
+  readonly named?: readonly string[] | undefined;
+  /** What earlier commands have excluded. */
+  readonly remembered?: readonly Exclusions[] | undefined;
 }
 
 export interface LeftOut {
@@ -28,9 +34,12 @@ export type LeftOutReason =
   | 'special-file'
   | 'temporary'
   | 'own-data'
+  | 'secret'
+  | 'received'
   | 'busy'
   | 'changed'
   | 'excluded'
+  | 'excluded-before'
   | 'ignored';
 
 /** The state of a tick box in a preview. See `Ticks`. */
@@ -40,7 +49,19 @@ export interface Tick {
   readonly isTicked: boolean;
 }
 
+/** What one command has excluded. See `exclusions.ts`. */
+export interface Exclusions {
+  /** The absolute path by which it has named the folder. Patterns may begin with a part of it. */
+  readonly root: string;
+  readonly exclude: readonly string[];
+  readonly ticks: readonly Tick[];
+}
+
 export interface ScanChoices extends SourceChoices {
+  /** True if only chosen machines get it. The secrets of other programs then go along, as with scp. */
+  readonly isSent?: boolean | undefined;
+  /** Counts each path as named, unless it is our own data. */
+  readonly namesAll?: boolean | undefined;
   readonly own?: OwnData | undefined;
   /** Patterns that have no effect while their ignore file begins with them, because they are not the user's. */
   readonly handedOut?: readonly IgnoreFile[] | undefined;
@@ -61,8 +82,8 @@ export interface Source extends Pick<Manifest, 'folders' | 'links'> {
   readonly follows: FollowedLinks | undefined;
   /** For the busy files of a watched source: where their last quiet bytes are. */
   readonly copies?: FileCopies | undefined;
-  /** The paths of the well-known secrets that it contains; its name if it is one itself. */
-  readonly secrets: readonly string[];
+  /** The paths of `PrivatePaths` that it contains, because the user has named them. The empty one is the source itself. */
+  readonly named: readonly LeftOut[];
   readonly choices: ScanChoices;
   /** Outer ones first. */
   readonly ignoreFiles: readonly IgnoreFile[];

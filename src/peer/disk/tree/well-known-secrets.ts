@@ -1,4 +1,7 @@
-// Files and folders in which other programs keep passwords and private keys. They are the user's to share, so they are only named.
+// Files and folders in which other programs keep passwords and private keys.
+
+import { readFileSync, type StatsBase } from 'node:fs';
+import { orNothing } from '../system-errors.ts';
 
 const NAMES: ReadonlySet<string> = new Set([
   ...['.ssh', '.gnupg', '.aws', '.azure', '.kube', '.password-store'],
@@ -7,11 +10,30 @@ const NAMES: ReadonlySet<string> = new Set([
 ]);
 const EXTENSIONS = ['.kdbx', '.tfstate'];
 const ENV_VARIANT = /^\.env\.(?!(?:example|sample|template|dist)$)/;
+/** That of a working copy, of its submodules and worktrees, or of a bare repository. */
+const GIT_CONFIG = /\.git[\\/](?:(?:modules|worktrees)[\\/].+[\\/])?config(?:\.worktree)?$/;
+const MAX_GIT_CONFIG_BYTES = 1n << 20n;
+const GIT_LOGINS = [
+  /:\/\/[^\s/@:]*:[^\s/@]+@/,
+  // A token in place of the user's name. Names are shorter.
+  /https?:\/\/[\w.-]{20,}@/i,
+  // CI systems store their token as a header.
+  /^\s*extraheader\s*=.*(?:authorization|token)/im,
+  /\b(?:\w*pass|password|\w*token)\s*=\s*[^\s$]/i,
+];
 
-/** Returns the pattern of `--exclude` that leaves out a well-known secret; undefined for other names. */
-export function secretPattern(name: string): string | undefined {
-  if (NAMES.has(name)) return name;
-  if (ENV_VARIANT.test(name)) return '.env.*';
-  const extension = EXTENSIONS.find((each) => name.endsWith(each));
-  return extension && `*${extension}`;
+export function isSecretName(name: string): boolean {
+  return NAMES.has(name) || ENV_VARIANT.test(name) || EXTENSIONS.some((each) => name.endsWith(each));
+}
+
+export function isGitConfig(path: string): boolean {
+  return path.includes('config') && GIT_CONFIG.test(path);
+}
+
+/** Returns whether a file is the configuration of a git repository, and has a password or token. */
+export function hasGitLogin(fullPath: string, { size }: StatsBase<bigint>): boolean {
+  if (!isGitConfig(fullPath)) return false;
+  if (size > MAX_GIT_CONFIG_BYTES) return true;
+  const text = orNothing(() => readFileSync(fullPath, 'latin1'));
+  return text === undefined || GIT_LOGINS.some((login) => login.test(text));
 }

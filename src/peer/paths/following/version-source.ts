@@ -5,7 +5,7 @@ import { codeOf } from '../../../runtime/coded-error.ts';
 import type { Emitter } from '../../../runtime/emitter.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { Version } from '../../base/versions/version.ts';
-import type { LeftOut, Tick } from '../../disk/tree/source.ts';
+import type { LeftOut, SourceChoices } from '../../disk/tree/source.ts';
 import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
 
 /** A status lists at most this many files of each kind. */
@@ -40,12 +40,9 @@ interface Saved {
   readonly version?: Version | undefined;
 }
 
-export interface SavedWatch extends Saved {
+export interface SavedWatch extends Saved, Omit<SourceChoices, 'named'> {
   readonly role: 'watch';
   readonly path: string;
-  readonly exclude?: readonly string[] | undefined;
-  readonly ticks?: readonly Tick[] | undefined;
-  readonly followLinks?: boolean | undefined;
   readonly trackers?: readonly string[] | undefined;
   /** See `LastPublished`. */
   readonly mounts: readonly string[];

@@ -10,8 +10,8 @@ import type { SavedWatch, VersionSource } from './version-source.ts';
 
 /** `onFound`, `onProgress`, `checkSource` and `signal` apply only to the first version. */
 export interface WatchOptions
-  extends Pick<SavedWatch, 'exclude' | 'ticks' | 'followLinks' | 'trackers'>,
-    Pick<SharePathOptions, 'onFound' | 'onProgress' | 'checkSource' | 'onSecrets' | 'signal'>,
+  extends Pick<SavedWatch, 'exclude' | 'include' | 'ticks' | 'remembered' | 'followLinks' | 'trackers'>,
+    Pick<SharePathOptions, 'onFound' | 'onProgress' | 'checkSource' | 'signal'>,
     Pick<SharePathOptions, 'networks'>,
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
@@ -28,7 +28,7 @@ export interface Watcher {
 export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: WatcherParts): Watcher {
   const { contents, versions, own, hashes, keys, share } = parts;
   const { path, exclude, followLinks, trackers = [] } = saved;
-  const { pace, watchFolder, onSecrets, signal: cancelled } = options;
+  const { pace, watchFolder, signal: cancelled } = options;
   /** Defined during `publishFirst`. */
   let first: { shared?: SharedPath } | undefined;
   const watched = new WatchedSource(saved, {
@@ -47,7 +47,7 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
     publish: async (source, signal) => {
       if (first) options.checkSource?.(source);
       const onProgress = first && options.onProgress;
-      const how = { exclude, followLinks, onSecrets, source, signal };
+      const how = { exclude, followLinks, source, signal };
       const tiers = trackers.map((url) => [url]);
       const shared = await share({ ...how, ...(onProgress && { onProgress }), trackers: tiers });
       requireFrom(path, shared);

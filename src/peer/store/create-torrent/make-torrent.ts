@@ -39,8 +39,6 @@ export interface MakeTorrentOptions extends ScanOptions, HashingOptions, Metainf
   readonly steady?: SteadyFiles | undefined;
   /** Called before the hashing. It throws to refuse these files. */
   readonly checkSource?: ((source: Source) => void) | undefined;
-  /** Is told `Source.secrets` before the hashing, if there are any. */
-  readonly onSecrets?: ((paths: readonly string[]) => void) | undefined;
   /** Bytes. Default: depends on the total size. */
   readonly pieceLength?: number;
   /** Makes it the next version of a watched path, which keeps the pieces of the last one in `memory`. */
@@ -59,7 +57,7 @@ export interface MakeTorrentOptions extends ScanOptions, HashingOptions, Metainf
 
 type TorrentFields = MakeTorrentOptions & Pick<InfoOptions, 'withheld'>;
 
-export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'follows'> {
+export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'named' | 'follows'> {
   /** The paths of `leftOut` whose names a torrent cannot contain. */
   readonly skipped: readonly string[];
   /** A torrent file. */
@@ -88,9 +86,8 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   };
   const scanning = { ...options, onScan };
   const source = options.source ?? (await (steady ? steady.find(path, scanning) : findSource(path, scanning)));
-  const { folder, folders, links, leftOut, follows } = source;
+  const { folder, folders, links, leftOut, named, follows } = source;
   options.checkSource?.(source);
-  if (source.secrets.length > 0 && !steady?.isOffered) options.onSecrets?.(source.secrets);
   const whole = join(folder, source.name);
   const memory = isWatched || !isSmallFile(source) ? options.memory : undefined;
   const recalled = await (recalling ?? memory?.recallBest(whole, use));
@@ -130,7 +127,17 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   const manifest = manifestOf(path, readMetainfo(metainfo).info, parts);
   const hashed = { states: files.states, unreadPieces: known };
   const skipped = leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
-  return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, ...hashed, skipped, leftOut, follows };
+  return {
+    metainfo,
+    manifest,
+    manifestHash: manifestHash(manifest),
+    folder,
+    ...hashed,
+    skipped,
+    leftOut,
+    named,
+    follows,
+  };
 }
 
 /** The hashes do not change the length of a torrent, so that is known before the long work. */

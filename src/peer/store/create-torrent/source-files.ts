@@ -6,7 +6,8 @@ import { Scope } from '../../../runtime/scope.ts';
 import { machineOf } from '../../../runtime/threads/machine.ts';
 import { foundFile, nowNs } from '../../disk/tree/found-entries.ts';
 import { FoundFilesBuilder, filesIn, withFiles } from '../../disk/tree/found-files.ts';
-import { OwnDataCheck } from '../../disk/tree/own-data.ts';
+import { canBeIncluded } from '../../disk/tree/missing.ts';
+import { PrivatePaths } from '../../disk/tree/private-paths.ts';
 import type { ScanRequest } from '../../disk/tree/scan-folder.ts';
 import {
   type FoundFile,
@@ -18,7 +19,6 @@ import {
   type SourceErrorCode,
 } from '../../disk/tree/source.ts';
 import { withSpellingsOf } from '../../disk/tree/typed-patterns.ts';
-import { secretPattern } from '../../disk/tree/well-known-secrets.ts';
 import { type Lease, OWN_THREAD, withLease } from '../pool/thread-pool.ts';
 
 export { type FoundFile, listTooLong, type Source, SourceError } from '../../disk/tree/source.ts';
@@ -42,7 +42,18 @@ export interface ScanOptions extends ScanChoices {
  * @throws {SourceError}
  */
 export async function findSource(path: string, options: ScanOptions = {}): Promise<Source> {
-  const { followLinks, ticks, own, handedOut, signal, scope = Scope.root() } = options;
+  const {
+    include,
+    followLinks,
+    ticks,
+    remembered,
+    isSent,
+    namesAll,
+    own,
+    handedOut,
+    signal,
+    scope = Scope.root(),
+  } = options;
   const whole = resolve(path);
   const beganNs = nowNs(machineOf(scope).clock);
   const { stats, isLink } = await lookAt(path);
@@ -50,7 +61,12 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
   const choices = {
     exclude,
     followLinks,
+    ...(include?.length && { include }),
+    ...(options.named?.length && { named: options.named }),
     ...(ticks?.length && { ticks }),
+    ...(remembered?.length && { remembered }),
+    ...(isSent && { isSent }),
+    ...(namesAll && { namesAll }),
     ...(handedOut?.length && { handedOut }),
     own,
   };
@@ -67,14 +83,10 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
     const advice = stats.isDirectory() ? '; to match only inside it, begin the pattern with /' : '';
     throw new SourceError('EXCLUDED', `${path} is not shared, because its own name matches --exclude${advice}`);
   }
-  if (new OwnDataCheck(own).covers(await realpath(whole).catch(() => whole))) {
-    const message = `${path} is not shared or sent, because it holds a key, a token or data of Swarmkeeper; copy it in another way, such as with scp`;
-    throw new SourceError('OWN_DATA', message);
-  }
-  const asSecret = secretPattern(top.name) === undefined ? undefined : [top.name];
+  const named = await namedAsArgument(path, choices);
   if (stats.isFile()) {
     const files = new FoundFilesBuilder().add(foundFile([], stats, beganNs)).finish(top.name);
-    return { ...top, files, folders: [], links: [], leftOut: [], secrets: asSecret ?? [], ignoreFiles: [] };
+    return { ...top, files, folders: [], links: [], leftOut: [], named, ignoreFiles: [] };
   }
   options.onScan?.(whole);
   const {
@@ -82,9 +94,9 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
     hasHardLinks: _,
     ...scanned
   } = await scan(scope, { ...choices, path, beganNs }, signal, options.onFound);
-  const mayBeEmpty = options.mayExcludeAll && scanned.leftOut.some(({ reason }) => reason === 'excluded');
+  const mayBeEmpty = options.mayExcludeAll && scanned.leftOut.some(canBeIncluded);
   if (scanned.files.table.length === 0 && !mayBeEmpty) throw noFiles(path, scanned.leftOut);
-  return { ...top, ...scanned, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
+  return { ...top, ...scanned, named: [...named, ...scanned.named], ...(hasFollowed && { follows: 'all' }) };
 }
 
 /**
@@ -113,7 +125,7 @@ export async function findAgain(
   };
   const part = await scan(scope, request, signal);
   const hasOthers =
-    part.links.length + part.leftOut.length + part.secrets.length > 0 || part.hasFollowed || part.hasHardLinks;
+    part.links.length + part.leftOut.length + part.named.length > 0 || part.hasFollowed || part.hasHardLinks;
   if (hasOthers || ways.symmetricDifference(new Set(part.folders.map(textOf))).size > 0) return undefined;
   for (const folder of part.folders) folders.set(textOf(folder), folder);
   const changes = new Map<string, FoundFile | undefined>(paths.values().map((path) => [path, undefined]));
@@ -138,6 +150,23 @@ export async function isStillAsFound(
   if (folders.length > 0 && (await onThread(scope, compare))) return true;
   // Other changes of a file, such as of its time, need not affect its bytes.
   return areSameTables(table, (await findSource(whole, { ...choices, signal, scope })).files.table);
+}
+
+/** Returns `Source.named` for the shared path itself. @throws {SourceError} */
+async function namedAsArgument(path: string, choices: ScanChoices): Promise<LeftOut[]> {
+  const real = await realpath(path).catch(() => resolve(path));
+  const { own, isTopReceived } = new PrivatePaths(real, choices);
+  // `share *` names a key by accident.
+  if ((!choices.isSent || choices.own?.isLocked) && own.covers(real)) {
+    const advice = choices.own?.isLocked
+      ? 'copy it in another way, such as with scp'
+      : 'to give it to one machine, send it';
+    throw new SourceError(
+      'OWN_DATA',
+      `${path} is not shared, because it holds a key, a token, a backup or data of Swarmkeeper; ${advice}`,
+    );
+  }
+  return isTopReceived ? [{ path: '', reason: 'received' }] : [];
 }
 
 async function lookAt(path: string) {
@@ -190,7 +219,10 @@ function noFiles(path: string, leftOut: readonly LeftOut[]): SourceError {
     [has('outside-link'), 'is a link that leads outside; add --follow-links to share what is behind it'],
     [has('unreadable'), 'cannot be read; make it readable, or share it as another user'],
     [has('excluded', 'ignored'), 'is excluded; check the patterns'],
-    [has('own-data'), 'is a key, a token or data of Swarmkeeper'],
+    [has('excluded-before'), 'was excluded earlier; to lift that, name it with --include'],
+    [has('own-data'), 'is a key, a token, a backup or data of Swarmkeeper'],
+    [has('secret'), 'may hold a password or a private key; to share it, name it with --include'],
+    [has('received'), 'came to you privately; to pass it on, name it with --include'],
     [has('invalid-name'), 'has a name that a torrent cannot contain; rename it'],
   ];
   const cause = causes.find(([name]) => name !== undefined)?.join(' ');

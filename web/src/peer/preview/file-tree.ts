@@ -41,9 +41,15 @@ export interface TreeRow {
 export class FileTree {
   readonly root: TreeNode;
   readonly leaves: TreeNode[] = [];
+  readonly #private: ReadonlySet<string>;
 
   /** @param name of the item. If it is empty, a single entry takes the place of the root */
-  constructor(name: string, folders: NonNullable<PreviewView['tree']>['folders']) {
+  constructor(
+    name: string,
+    folders: NonNullable<PreviewView['tree']>['folders'],
+    privatePaths: readonly string[] = [],
+  ) {
+    this.#private = new Set(privatePaths);
     const top = newNode(name, '', undefined, true);
     const byPath = new Map([['', top]]);
     const folderAt = (path: string): TreeNode => {
@@ -109,10 +115,12 @@ export class FileTree {
     const visit = (node: TreeNode, above: boolean | undefined, clickAbove: boolean | undefined) => {
       const click = node.click ?? clickAbove;
       const hadTick = above ?? node.tickedAtStart > 0;
+      // The tick of a folder above does not name a secret or a received item.
+      const isNamed = node.ticked > 0 && click === true && this.#private.has(node.path);
       let isTicked = above;
       if (node.ticked === 0 ? hadTick : node.click === false) isTicked = false;
-      else if (node.ticked > 0 && click && !hadTick) isTicked = true;
-      if (isTicked !== above) ticks.push({ path: node.path, isTicked: isTicked! });
+      else if (isNamed || (node.ticked > 0 && click && !hadTick)) isTicked = true;
+      if (isTicked !== above || isNamed) ticks.push({ path: node.path, isTicked: isTicked! });
       if (node.ticked > 0) for (const child of node.children ?? []) visit(child, isTicked, click);
     };
     visit(this.root, undefined, undefined);

@@ -54,7 +54,10 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
   const asksAgain = loaded !== undefined && mayBeNewClass(request, loaded);
   // A new class has nothing to compare with.
   const preview = loaded && again === 'new-class' ? { ...loaded, changes: null, wasSentUnlisted: false } : loaded;
-  const tree = useMemo(() => loaded && new FileTree(lastName(loaded.path), loaded.tree!.folders), [loaded]);
+  const tree = useMemo(
+    () => loaded && new FileTree(lastName(loaded.path), loaded.tree!.folders, loaded.tree!.privatePaths),
+    [loaded],
+  );
   const selection = useMemo(() => tree && selectionOf(tree, preview!.changes), [tree, clicks, again]);
   const share = sending && peer.shares.value.find(({ id }) => id === sending.shareId);
   const isCorrection = 'correct' in request;
@@ -106,7 +109,6 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
   };
   const isPublic = preview?.isPublic ?? 'share' in request;
   const hasNoNews = isCorrection && selection !== undefined && isUnchanged(preview!, selection);
-  const publishesArrivals = 'share' in request && request.watch === true && preview?.getsDownloads === true;
   const verb = isPublic && !isCorrection ? 'Share' : 'Send';
   const actions = (
     <>
@@ -119,7 +121,7 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
           variant={hasNoNews ? 'secondary' : isPublic && selection.received.count > 0 ? 'danger' : 'primary'}
           icon={action?.isLink ? 'link' : verb === 'Share' ? 'share' : 'send'}
           busy={!!sending}
-          disabled={selection.files === 0 || (asksAgain && !again) || publishesArrivals}
+          disabled={selection.files === 0 || (asksAgain && !again)}
           onClick={confirm}
         >
           {action?.isLink ? 'Create the link' : hasNoNews ? 'Send again' : `${verb} now`}

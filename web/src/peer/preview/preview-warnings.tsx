@@ -21,21 +21,26 @@ interface WarningsProps {
 
 /** Those that depend on the ticks stand below the tree, so that a click does not move the boxes. */
 export function Warnings({ preview, root }: Pick<WarningsProps, 'preview' | 'root'>) {
-  const { path, isWatched, getsDownloads, wasSentUnlisted, received } = preview;
+  const { path, isWatched, wasSentUnlisted, received, secrets } = preview;
   const kept = peer.contents.value.flatMap((each) => each.peek().kept ?? []);
   const renamed = kept.findLast((file) => file.path === path);
   const withheld = received.count === 0 ? countOf(root, 'received') : 0;
+  const keptSecrets = secrets.count === 0 ? countOf(root, 'secret') : 0;
   return (
     <>
       {isWatched && (
-        <Banner tone={getsDownloads ? 'danger' : 'warning'} title="Each later change becomes public too">
+        <Banner tone="warning" title="Each later change becomes public too">
           {root.children ? 'That includes files that you add, without a preview.' : 'You will not be asked again.'}
-          {getsDownloads && ' Files that other machines send you privately are saved here, so choose another folder.'}
         </Banner>
       )}
       {withheld > 0 && (
         <Banner tone="info" title={`${formatPlural(withheld, 'file')} came to you privately`}>
-          {withheld === 1 ? 'It stays here unless you tick it.' : 'They stay here unless you tick them.'}
+          {staysHere(withheld)}
+        </Banner>
+      )}
+      {keptSecrets > 0 && (
+        <Banner tone="info" title={`${formatPlural(keptSecrets, 'file')} may be secret`}>
+          {staysHere(keptSecrets)}
         </Banner>
       )}
       {renamed && (
@@ -88,6 +93,10 @@ export function SelectionWarnings({ preview, selection, isNewVersion }: Omit<War
       )}
     </>
   );
+}
+
+function staysHere(count: number): string {
+  return count === 1 ? 'It stays here unless you tick it.' : 'They stay here unless you tick them.';
 }
 
 export function inOneLine({ paths, count }: Paths): string {

@@ -32,7 +32,7 @@ export function selectionOf({ leaves }: FileTree, changes: PreviewView['changes'
     size: ticked.reduce((sum, { size }) => sum + size, 0),
     secrets: pathsOf(marked(MARK.secret)),
     received: pathsOf(marked(MARK.received)),
-    broughtBack: pathsOf(back.filter(({ marks }) => !(marks & MARK.received))),
+    broughtBack: pathsOf(back.filter(({ marks }) => !(marks & (MARK.received | MARK.secret)))),
     added: marked(MARK.new).length,
     changed: marked(MARK.changed).length,
   };

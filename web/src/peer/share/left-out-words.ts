@@ -1,4 +1,11 @@
-/** The peer words its reasons for commands, but on the pages the user unticks files. */
+const WHY: Readonly<Record<string, string>> = {
+  excluded: 'you have excluded them',
+  'excluded-before': 'you have excluded them earlier',
+  secret: 'they may be secret, and stay here unless you tick them',
+  received: 'they came to you privately, and stay here unless you tick them',
+};
+
+/** The peer words its reasons for commands, but on the pages the user ticks and unticks files. */
 export function leftOutWhy({ reason, why }: { readonly reason: string; readonly why: string }): string {
-  return reason === 'excluded' ? 'you have excluded them' : why;
+  return WHY[reason] ?? why;
 }

@@ -14,8 +14,6 @@ import { leftOutWhy } from './left-out-words.ts';
 import { cancelShare, dismissShare, stopSharing } from './share-actions.ts';
 import { uploadedFolder, uploads } from './uploads.ts';
 
-const NAMED_SECRETS = 5;
-
 const sharedRows = computed(() => rowsOf(false));
 const sentRows = computed(() => rowsOf(true));
 
@@ -150,12 +148,6 @@ function Share({ share }: { share: ShareView }) {
         <span class={state === 'failed' ? 'share-error' : 'share-detail'}>
           {error?.message ?? inWords({ ...share, size: share.size ?? content?.size ?? null })}
         </span>
-        {share.secrets !== undefined && share.secrets.length > 0 && (
-          <span class="cell-sub share-left-out">
-            Shared, but may be secret: <Name value={share.secrets.slice(0, NAMED_SECRETS).join(', ')} />
-            {share.secrets.length > NAMED_SECRETS && ' and more'}; to leave it out, share again and untick it
-          </span>
-        )}
         {leftOut}
       </div>
       {!isOver && (

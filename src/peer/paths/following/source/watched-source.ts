@@ -39,7 +39,7 @@ import { WATCH_PACE, type WatchPace } from './watch-pace.ts';
 
 /** A failure such as a full disk may come after minutes of hashing, so the same scan is tried again only this late. */
 const RETRY_MS = 30_000;
-const INTENDED: ReadonlySet<LeftOutReason> = new Set(['excluded', 'ignored', 'temporary']);
+const INTENDED: ReadonlySet<LeftOutReason> = new Set(['excluded', 'excluded-before', 'ignored', 'temporary']);
 
 export interface WatchParts {
   readonly scope: Scope;
@@ -89,7 +89,7 @@ export class WatchedSource implements VersionSource {
 
   /** @param saved with an empty sha1 if nothing is published yet */
   constructor(saved: SavedWatch, parts: WatchParts) {
-    const { path, exclude, ticks, followLinks } = saved;
+    const { path, exclude, include, ticks, remembered, followLinks } = saved;
     const { own, hashes, watchFolder } = parts;
     this.#saved = saved;
     this.#parts = parts;
@@ -99,7 +99,7 @@ export class WatchedSource implements VersionSource {
     this.#copies = hashes && new QuietCopies(path, hashes);
     this.#scanner = new SourceScanner(
       path,
-      { exclude, ticks, followLinks, own },
+      { exclude, include, ticks, remembered, followLinks, own },
       this.#pace,
       (changed) => this.#heard(changed),
       parts.scope,

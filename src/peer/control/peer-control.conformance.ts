@@ -92,14 +92,19 @@ export function peerControlConformance(
       await peer.remove(sha1);
     });
 
-    test('leaves out keys, also from a watched path, and names well-known secrets', async () => {
+    test('leaves out keys and well-known secrets unless they are named, also from a watched path', async () => {
       for (const watch of [false, true]) {
         const folder = makeEntries(path(`own/app-${watch}`), `main-${watch}`, '.env');
         await writeFile(join(folder, 'lab.key'), randomBytes(32).toString('hex'));
-        const told: unknown[] = [];
-        const { sha1, leftOut } = await peer.share(folder, { watch, onSecrets: (paths) => told.push(paths) });
-        assert.deepEqual([leftOut, told], [[{ path: 'lab.key', reason: 'own-data' }], [['.env']]]);
+        const plain = await peer.share(folder, { watch });
+        assert.deepEqual(plain.leftOut, [
+          { path: '.env', reason: 'secret' },
+          { path: 'lab.key', reason: 'own-data' },
+        ]);
+        const { sha1, leftOut } = await peer.share(folder, { watch, include: ['.env'] });
+        assert.deepEqual(leftOut, [{ path: 'lab.key', reason: 'own-data' }]);
         assert.equal((await peer.files(sha1)).length, 2);
+        await assert.rejects(peer.share(folder, { include: ['../other'] }), { code: 'BAD_REQUEST' });
         await peer.remove(sha1);
       }
       await assert.rejects(peer.share(path('peer/places.key')), { code: 'OWN_DATA' });

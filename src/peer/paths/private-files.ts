@@ -75,7 +75,7 @@ export class PrivateFiles implements PrivacyGuard {
       await this.noteArriving(place);
       await (await this.#openLog())?.noteIdentity(pathOfPlace(place));
     };
-    // The record has its path already, and the user may have moved it at once.
+    // The record has its path already, and the user may just have moved it.
     this.#scope.spawn(() => note().catch((error) => this.#scope.logger.debug(error.message)));
   }
 

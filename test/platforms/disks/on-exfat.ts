@@ -20,7 +20,7 @@ import { listEntries, makeEntries } from '../../../src/peer/disk/tree/testing/di
 import { entriesOf, readEntries, writeEntries } from '../../../src/peer/store/stage/testing/random-trees.ts';
 import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
 import { Scope } from '../../../src/runtime/scope.ts';
-import { doneOf, Stage } from '../../peer/stage.ts';
+import { doneOf, incompleteOf, Stage } from '../../peer/stage.ts';
 import { programOf, releasesFrom } from '../../upgrades/releases.ts';
 import { BIG_BYTES, getPart, getRest, runWith, seedingOf, writeFolder } from '../share-get-resume.ts';
 import { ExfatDrive } from './exfat-drive.ts';
@@ -85,7 +85,7 @@ test('a download names the links and modes that the disk cannot store, and has t
   assert.match(ended.stderr, /not copied to .*: the link a_ b\/link; this disk cannot store links/);
   assert.match(ended.stderr, /not copied to .*: the mode of .*; this disk does not keep it/);
   assert.match(ended.stderr, /not copied to .*: the folder why\?; this disk does not allow its name/);
-  assert.match(JSON.stringify(doneOf(ended)), /"notCopied":.*"what":"link"/);
+  assert.match(JSON.stringify(incompleteOf(ended)), /"notCopied":.*"what":"link"/);
   assert.deepEqual(listEntries(stage.path('drive/out/folder')), ['a_ b/', 'a_ b/empty/', 'a_ b/file']);
 });
 
@@ -109,7 +109,7 @@ test("a user's file that has the path, the length and the number of a download's
   assert.equal(statSync(path).ino, ino);
   const { code, stderr } = await stage.run('get', ...args).ended();
   assert.equal(code, 1);
-  assert.match(stderr, /Why_\.iso\.\w+\.swarmkeeper-part already exists and is not part of this download/);
+  assert.match(stderr, /Why_\.iso\.\w+\.swarmkeeper-part has changed since it was downloaded/);
   assert.ok(readFileSync(path).equals(mine));
   doneOf(await stage.run('get', ...args, '--overwrite').ended());
   await stage.assertSame('Why?.iso', 'drive/out/Why_.iso');
@@ -141,7 +141,8 @@ test('an update after a remount keeps a file of the user, follows a name that on
   using drive = new ExfatDrive(stage.path('drive'));
   const deliver = async (entries: Record<string, string>) => {
     writeEntries(stage.path('folder'), entriesOf(entries));
-    doneOf(await stage.run('get', ...(await share(stage)), '--update').ended());
+    const outcomeOf = entries.link ? incompleteOf : doneOf;
+    outcomeOf(await stage.run('get', ...(await share(stage)), '--update').ended());
     drive.remount();
   };
   const copy = stage.path('drive/out/folder');

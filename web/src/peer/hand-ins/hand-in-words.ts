@@ -1,6 +1,7 @@
 // Describes received items and their hand-ins. Pure, so that it can be tested.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import { lacksInWords } from '../../../../src/peer/base/lacks.ts';
 import type { Look } from '../../components/badge.tsx';
 import { formatMinute } from '../../formatting/durations.ts';
 import { isFinished, isGone, isReceived } from '../downloads/content-words.ts';
@@ -34,7 +35,8 @@ export function handInLook(received: PeerContentView, sent: PeerContentView): Lo
   const { state, done, missing, isUnchanged } = sent.delivery!;
   const what = sent.id === received.id ? '' : ` ${sent.name}`;
   if (state === 'incomplete') {
-    const label = `Handed in${what}, but it is incomplete. ${received.sentBy}: ${missing[0].reason}. Repair or remove that, and hand in again.`;
+    const lack = lacksInWords(sent.lacks) ?? `is incomplete at ${received.sentBy}: ${missing[0].reason}`;
+    const label = `Handed in${what}, but it ${lack}. Repair or remove that, and hand in again.`;
     return { label, icon: 'warning', tone: 'warning' };
   }
   if (done === 0) {

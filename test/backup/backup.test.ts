@@ -43,6 +43,16 @@ function restore(file: string, data: string) {
   return runSwarmkeeper(['restore', file, '--data', data]);
 }
 
+test('`share` leaves out a backup under any name', async () => {
+  const shared = join(folder.path, 'shared');
+  await mkdir(shared);
+  await writeFile(join(shared, 'notes.backup'), 'These notes are longer than the start of a backup.');
+  fs.copyFileSync(sample, join(shared, 'monday'));
+  await writeFile(join(shared, 'films.backup'), await readFile(sample), { mode: 0o644 });
+  const { stdout } = await runSwarmkeeper(['share', shared, '--dry-run', '--data', join(folder.path, 'peer')]);
+  assert.match(stdout, /1 file.*Left out: films\.backup, monday; /s);
+});
+
 test('a backup of any instance under load has everything that was acknowledged before, and founds a new cluster', async (t) => {
   const sequence = new Sequence();
   const denied = newInfoHash();

@@ -45,9 +45,10 @@ test('the preview of a share', { skip: browserMissing }, async (t) => {
       await page.keyboard.press('Escape');
       await page.getByRole('checkbox', { name: /Publish each change/ }).check();
       await button(page, 'Share Downloads').click();
-      await see(page, 'Files that other machines send you privately are saved here');
       await box(page, 'from-pc-01').check();
-      assert.ok(await button(page, 'Share now').isDisabled());
+      await confirmPreview(page);
+      assert.match((await publicFiles()).join(), /^Downloads\/from-pc-01\/.*answers\.txt$/);
+      await stopSharing(page, 'Downloads');
     });
     assert.deepEqual(publicItems(), []);
   });
@@ -58,7 +59,8 @@ test('the preview of a share', { skip: browserMissing }, async (t) => {
     await browser.visit(url, {}, async (page) => {
       await button(page, 'Share exam').click();
       await see(page, 'may be secret');
-      for (const name of ['.env', '*.txt', 'old']) await box(page, name).uncheck();
+      assert.ok(!(await box(page, '.env').isChecked()));
+      for (const name of ['*.txt', 'old']) await box(page, name).uncheck();
       await button(page, 'Files in old').click();
       await box(page, 'old/hint').check();
       await room.write('teacher/exam/late', 10);
@@ -102,7 +104,7 @@ test('the preview of a share', { skip: browserMissing }, async (t) => {
         .getByLabel('Files to share')
         .last()
         .setInputFiles([file('talk'), file('id_rsa')]);
-      await box(page, 'id_rsa').uncheck();
+      assert.ok(!(await box(page, 'id_rsa').isChecked()));
       await confirmPreview(page);
       await button(page, 'Stop sharing talk').waitFor();
       assert.doesNotMatch((await readdir(service.status.uploads, { recursive: true })).join(), /id_rsa/);

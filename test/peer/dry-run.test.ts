@@ -1,7 +1,7 @@
 // What `share` and `send` say before they offer anything.
 
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { Stage } from './stage.ts';
@@ -33,21 +33,19 @@ test('--dry-run lists the files and their audience, and leaves no trace', async 
 
   await using plain = new SwarmkeeperProcess(['share', exam, '--dry-run', '--watch', '--data', stage.path('data')]);
   const { stdout } = await plain.ended();
-  assert.match(stdout, /3 files.*\nPublic: .*added later.*\n.* src\/\.env {2}\(may be secret\)\n/);
+  assert.match(stdout, /2 files.*\nPublic: .*added later.*\nLeft out: src\/\.env; .*--include PATH\n/s);
   assert.ok(!existsSync(stage.path('data')));
   assert.equal((await dryRun('share', stage.path('missing'))).code, 1);
 });
 
-test('with a running peer, --dry-run marks the new and the received files', async (t) => {
+test('with a running peer, --dry-run marks the new and the removed files', async (t) => {
   const { stage, exam, dryRun } = await stageWithExam(t);
   const peer = stage.run('peer', '--api-port', '0');
   await peer.until('it listens', () => peer.jsonLines.find(({ event }) => event === 'listening'));
   assert.equal((await stage.run('share', exam, '--background').ended()).code, 0);
   await stage.write('exam/zebra', 10);
-  const { files, event } = await dryRun('share', exam, '--exclude=.env');
-  assert.deepEqual([files[0].path, files[0].isNew, event('preview')!.removed], ['zebra', true, ['src/.env']]);
-  await stage.write('data/peer/downloads/from-pc-2/answers', 10);
-  assert.equal((await dryRun('share', stage.path('data/peer/downloads'))).files[0].isReceived, true);
+  const { files, event } = await dryRun('share', exam, '--exclude=Sol*');
+  assert.deepEqual([files[0].path, files[0].isNew, event('preview')!.removed], ['zebra', true, ['Solutions.txt']]);
 });
 
 test('an --exclude that matches nothing gets a warning', { skip: process.platform !== 'linux' }, async (t) => {
@@ -62,15 +60,39 @@ test('an --exclude that matches nothing gets a warning', { skip: process.platfor
   assert.equal(stderr.match(/matches nothing/g)!.length, 2, stderr);
 });
 
-test('a command first warns of the files that were excluded last time, and then shares them', async (t) => {
+test('a command applies the remembered exclusions as its dry run does, and says how to lift them', async (t) => {
   const { stage, exam, dryRun } = await stageWithExam(t);
   await stage.share(exam, '--exclude', 'Sol*');
-  assert.equal((await dryRun('share', exam, '--exclude=*ions.txt')).stderr, '');
-  const { stderr } = await dryRun('send', exam, '--to=lab');
-  assert.match(stderr, /last time, but included now: Solutions\.txt; .* run it with --exclude .Sol\*./);
+  const leftOut = [
+    { path: 'Solutions.txt', reason: 'excluded-before' },
+    { path: 'src/.env', reason: 'secret' },
+  ];
+  assert.deepEqual((await dryRun('share', exam)).event('preview')!.leftOut, leftOut);
+  assert.equal((await dryRun('share', exam, '--include', exam)).event('preview')!.size, 20);
+  const { process } = await stage.share(exam);
+  assert.deepEqual(process.jsonLines.find(({ event }) => event === 'left-out')!.entries, leftOut);
+  process.kill('SIGTERM');
+  assert.match((await process.ended()).stderr, /Solutions\.txt; they were excluded earlier; --include PATH lifts/);
 
-  const { process, shared } = await stage.share(exam);
-  const [{ event, paths }] = process.jsonLines;
-  assert.deepEqual([event, paths, shared[0].size], ['excluded-before', ['Solutions.txt'], 30]);
-  assert.equal((await dryRun('share', exam)).stderr, '');
+  const { shared } = await stage.share(exam, '--include', 'Solutions.txt', `--include=${exam}/src/.env`);
+  assert.equal(shared[0].size, 30);
+  assert.deepEqual((await dryRun('share', exam)).event('preview')!.leftOut, leftOut.slice(1));
+  const { code, stderr } = await dryRun('share', exam, '--include', '*.txt');
+  assert.equal(code, 2);
+  assert.match(stderr, /give an exact path/);
+});
+
+test('--exclude adds to the patterns of a configuration file', async (t) => {
+  const { stage, exam, dryRun } = await stageWithExam(t);
+  writeFileSync(stage.path('config.toml'), '[send]\nexclude = ["Sol*", "*.tmp"]\n');
+  const { files, stderr } = await dryRun(
+    'send',
+    exam,
+    '--to=lab',
+    '--config',
+    stage.path('config.toml'),
+    '--exclude',
+    'src',
+  );
+  assert.deepEqual([files.map(({ path }) => path), stderr], [['questions.txt'], '']);
 });

@@ -285,8 +285,8 @@ export class Previews {
   async #describeDrop({ dropped, to }: DropRequest): Promise<SendPreview> {
     const received = this.#peer.contents.all.filter(({ sent, sharedPath }) => sent && sharedPath === undefined);
     const isReceived = (path: string) => looksReceived(path, received) !== undefined;
-    // The first name is that of what the user has dropped. The text of a file is not known yet.
-    const isSecret = (path: string) => path.split('/').slice(1).some(isSecretName) || isGitConfig(path);
+    // The text of a file is not known yet.
+    const isSecret = (path: string) => path.split('/').some(isSecretName) || isGitConfig(path);
     const isTicked = (path: string) =>
       to ? looksReceived(path, received) !== 'inside' : !isReceived(path) && !isSecret(path);
     const leaves = dropped.map((each) => ({ ...each, marks: 0 }));

@@ -145,11 +145,28 @@ describe('a preview with ticks', { concurrency: true }, () => {
     const request = { share: room.path('teacher') };
     const shown = await preview(teacher, request);
     assert.match(marked(shown, MARK.received).join(), /^from-\S+\/anna\/sheet,from-\S+\/answers \(replaced .*\/sheet$/);
-    assert.ok(shown.getsDownloads);
     assert.deepEqual(await confirm(teacher, request, []), ['own']);
-    const single = { share: join(item.folder, 'anna/sheet') };
-    await assert.rejects(confirm(teacher, single, []), { code: 'EMPTY' });
-    assert.deepEqual(await confirm(teacher, single, [on('')]), ['sheet']);
+    assert.deepEqual(await confirm(teacher, { path: request.share, to: ['pupil'] }, []), ['own']);
+    assert.deepEqual(await confirm(teacher, { share: join(item.folder, 'anna/sheet') }, []), ['sheet']);
+  });
+
+  test('shares a secret only with a tick of its own, and starts without that tick the next time', async (t) => {
+    const { room, teacher } = await openRoom(t);
+    for (const name of ['main', 'deploy/id_rsa']) await room.write(`app/${name}`, name);
+    const request = { share: room.path('app') };
+    assert.deepEqual((await preview(teacher, request)).tree!.privatePaths, ['deploy/id_rsa']);
+    assert.deepEqual(await confirm(teacher, request, [on('deploy')]), ['main']);
+    assert.deepEqual(await confirm(teacher, request, [on('deploy/id_rsa')]), ['deploy/id_rsa', 'main']);
+    assert.deepEqual(marked(await preview(teacher, request), MARK.unticked), ['deploy/id_rsa']);
+    assert.deepEqual(marked(await preview(teacher, { path: request.share, to: ['pupil'] }), MARK.unticked), []);
+  });
+
+  test('a correction keeps its exclusions, even if a later command has lifted them for others', async (t) => {
+    const { room, teacher, path } = await openRoom(t);
+    const { id } = await teacher.control.send(path, ['pupil'], { exclude: ['private'], keepEdits: true });
+    const command = await room.open('teacher', 'nothing');
+    assert.deepEqual((await command.share(path, { include: ['private'] })).leftOut, []);
+    assert.deepEqual((await preview(teacher, { correct: id })).files.paths, ['log', 'questions']);
   });
 
   for (const [option, place] of [

@@ -65,7 +65,16 @@ export class Room {
     const dataFolder = this.path(`${name}-data`);
     const scope = inProcessScope();
     const pathKeys = new PathKeys(join(dataFolder, PATH_KEYS_FILE), scope);
-    const peer = await Peer.open({ scope, dataFolder, pathKeys, remembers: true, cluster: this.#cluster, host: HOST });
+    const own = { paths: [], receivers: [dataFolder] };
+    const peer = await Peer.open({
+      scope,
+      dataFolder,
+      pathKeys,
+      own,
+      remembers: true,
+      cluster: this.#cluster,
+      host: HOST,
+    });
     const control = new LocalPeer(peer, { key, dataFolder, userFolder: dataFolder, downloads: this.path(name) });
     this.#peers.push(control);
     confirmEveryCode(control);

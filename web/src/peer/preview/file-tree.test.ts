@@ -6,12 +6,12 @@ import { FileTree, type TreeNode } from './file-tree.ts';
 import { selectionOf } from './selection.ts';
 
 /** @param files the marks of each path */
-function treeOf(files: Record<string, number>): FileTree {
+function treeOf(files: Record<string, number>, privatePaths: string[] = []): FileTree {
   const folders = Object.entries(files).map(([path, marks]) => {
     const names = path.split('/');
     return { names: [names.pop()!], path: names.join('/'), sizes: [1], marks: [marks] };
   });
-  return new FileTree('exam', folders);
+  return new FileTree('exam', folders, privatePaths);
 }
 
 function nodesOf(node: TreeNode): TreeNode[] {
@@ -23,6 +23,18 @@ function click(tree: FileTree, path: string, isTicked: boolean): void {
 }
 
 const ticksOf = (tree: FileTree) => tree.ticks().map(({ path, isTicked }) => `${isTicked ? '+' : '-'}${path}`);
+
+test('a click on a folder gives each private path in it a tick of its own', () => {
+  const kept = MARK.unticked | MARK.secret;
+  const tree = treeOf({ a: 0, 'b/.ssh/config': kept, 'b/.ssh/id_rsa': kept, 'c/.env': kept }, [
+    'b/.ssh',
+    'b/.ssh/id_rsa',
+    'c/.env',
+  ]);
+  assert.deepEqual(ticksOf(tree), []);
+  click(tree, 'b', true);
+  assert.deepEqual(ticksOf(tree), ['+b', '+b/.ssh', '+b/.ssh/id_rsa']);
+});
 
 test('notable files come first, and a small folder opens to show them', () => {
   const { received, secret, changed } = MARK;

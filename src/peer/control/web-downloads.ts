@@ -145,6 +145,12 @@ export class WebDownloads {
     });
   }
 
+  /** See `UrlDownload.deletable`. Returns undefined unless the ID has a status of its own. */
+  deletable(id: string, leaving: readonly string[]): ReturnType<UrlDownload['deletable']> | undefined {
+    const download = this.#urls.get(id);
+    return download && isListed(download) ? download.deletable(leaving) : undefined;
+  }
+
   remove(id: string, deletesFiles: boolean): Promise<void> {
     return this.#urls.get(id)!.remove(deletesFiles);
   }

@@ -5,7 +5,7 @@ import { atOnce, type Steps } from '../../runtime/steps.ts';
 import type { Manifest, ManifestChunks } from '../base/manifest/manifest.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { FileCalls } from '../disk/disk-files.ts';
-import { applyTree, removeTree, type TreeRoot, unlockFolders } from '../disk/tree/apply-tree.ts';
+import { applyTree, ownLinks, removeTree, type TreeRoot, unlockFolders } from '../disk/tree/apply-tree.ts';
 import { refusedLinks, type TorrentTree, torrentTree } from '../disk/tree/torrent-tree.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { appliedHash } from './applied-hash.ts';
@@ -129,13 +129,19 @@ export class AppliedManifest {
     this.rest();
   }
 
-  /** Deletes the files that this peer created, and then its links and empty folders. */
-  *deleteAll(): Steps {
+  /** Returns the full paths of the links that `deleteAll` deletes. */
+  *ownLinks(): Steps<string[]> {
+    const root = yield* this.#rootIfAny();
+    return root ? ownLinks(root) : [];
+  }
+
+  /** Deletes files by their indexes, and then the links and empty folders of this peer, unless it `keepsTree`. */
+  *deleteAll(indexes: readonly number[], keepsTree: boolean): Steps {
     // Once the files are gone, nothing may show whose folder it is.
-    const root = this.#wanted !== undefined && this.#options.info.isFolder ? yield* this.#treeRoot() : undefined;
-    if (root) yield* unlockFolders(root);
-    this.#options.store.deleteFiles();
-    if (root) yield* removeTree(root);
+    const root = yield* this.#rootIfAny();
+    if (root && indexes.length > 0) yield* unlockFolders(root);
+    this.#options.store.deleteFiles(indexes);
+    if (root && !keepsTree) yield* removeTree(root);
   }
 
   /** Frees the memory of the manifest until it is needed again. */
@@ -170,6 +176,10 @@ export class AppliedManifest {
   #use(manifest: Manifest): Loaded {
     this.#loaded = { manifest, attributes: new SourceAttributes(this.#options.info, manifest, this.#formerOfFiles) };
     return this.#loaded;
+  }
+
+  *#rootIfAny(): Steps<TreeRoot | undefined> {
+    return this.#wanted !== undefined && this.#options.info.isFolder ? yield* this.#treeRoot() : undefined;
   }
 
   *#treeRoot(): Steps<TreeRoot> {

@@ -6,7 +6,7 @@ import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
-import { type FileLayer, timesOf } from '../disk/file-layer.ts';
+import { type FileLayer, type FilePath, timesOf } from '../disk/file-layer.ts';
 import { haveSameState, type StateTable, statesOfRuns } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { ChunkRows } from './chunk-rows.ts';
@@ -425,19 +425,26 @@ export class ChunkStore {
   /**
    * Returns the indexes of the files that may be deleted with the content: those that this peer created, and nobody
    * changed since.
+   * @param leaving the sha1s of shares that are removed with it, and so need its files no longer
    * @throws {FileError}
    */
-  deletable(): number[] {
+  deletable(leaving: readonly string[] = []): number[] {
     const { own, verified, edits } = this.#parts;
     // If all chunks are correct, the other program has changed only the times.
     const isEdited = (index: number) =>
       verified.wasChanged(index) || (edits.has(index) && !isComplete(this.#parts, index));
-    return own.deletable(isEdited);
+    return own.deletable(isEdited, leaving);
+  }
+
+  /** Returns where a file is now, and whether that is the name of a part. */
+  locate(index: number): { readonly path: FilePath; readonly isPart: boolean } {
+    const { names } = this.#parts;
+    return { path: names.path(index), isPart: names.isPart(index) };
   }
 
   /** Deletes these files, under the names that they have now. The content must then be removed. @throws {FileError} */
-  deleteFiles(): void {
-    this.#parts.own.delete(this.deletable());
+  deleteFiles(indexes: readonly number[] = this.deletable()): void {
+    this.#parts.own.delete(indexes);
   }
 
   /** Returns the states that were found on opening, which `takeNews` would otherwise have. */

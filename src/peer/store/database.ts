@@ -219,22 +219,32 @@ export class PeerDatabase {
     return (['originals', 'copies'] as const).find((kind) => bits & SHARED_BITS[kind]);
   }
 
-  /** Marks a content, and the downloads in the same place. The mark lasts as long as each stays there. */
-  saveSharedAs(sha1: string, kind: SharedAs): void {
+  /** Marks a content, and by default the downloads in the same place. The mark lasts as long as each stays there. */
+  saveSharedAs(sha1: string, kind: SharedAs, marksDownloads = true): void {
     const { folder, name } = this.#row(sha1);
     const isThere = 'shared = 0 AND (SELECT folder FROM CONTENT WHERE CONTENT.sha1 = SAVED.sha1) = ?';
     const mark = `UPDATE SAVED SET shared = shared | ? WHERE name = ? AND (sha1 = ? OR ${isThere})`;
-    this.#sql.run(mark, SHARED_BITS[kind], name, sha1, folder);
+    this.#sql.run(mark, SHARED_BITS[kind], name, sha1, marksDownloads ? folder : null);
   }
 
-  /** Returns the shared paths at or below that of a content. Like those of its files, they begin with its name. */
-  sharedWithin(sha1: string): string[][] {
+  /**
+   * Returns the shared paths at or below that of a content. Like those of its files, they begin with its name.
+   * @param except sha1s of shares that do not count
+   */
+  sharedWithin(sha1: string, except: readonly string[]): string[][] {
     const { folder, name } = this.#row(sha1);
     if (folder === null || name === null) return [];
-    const sql = `SELECT folder, name FROM SAVED JOIN CONTENT USING (sha1)
+    const sql = `SELECT sha1, folder, name FROM SAVED JOIN CONTENT USING (sha1)
       WHERE shared & ${SHARED_BITS.source} AND (folder = ? AND name = ? OR instr(folder || ?, ?) = 1)`;
-    const rows = this.#sql.all<{ folder: string; name: string }>(sql, folder, name, sep, join(folder, name, sep));
-    return rows.map((row) => relative(folder, join(row.folder, row.name)).split(sep));
+    const rows = this.#sql.all<{ sha1: string; folder: string; name: string }>(
+      sql,
+      folder,
+      name,
+      sep,
+      join(folder, name, sep),
+    );
+    const staying = rows.filter((row) => !except.includes(row.sha1));
+    return staying.map((row) => relative(folder, join(row.folder, row.name)).split(sep));
   }
 
   /** Returns the contents saved in a folder, with their names. */

@@ -74,6 +74,8 @@ export interface WritingCalls extends EntryCalls {
   close(sha1: string): void;
   /** Returns the indexes of the files that `remove` would delete. */
   deletable(sha1: string): number[];
+  /** The paths are full ones. */
+  planRemoval(removal: Removal): PlannedRemoval;
   remove(sha1: string, deletesFiles: boolean): void;
   chunkPage(sha1: string, limit: number, after?: number): ChunkPage;
   /** These are for updates; see `OpenContents` and `../stage/records.ts`. */
@@ -85,6 +87,36 @@ export interface WritingCalls extends EntryCalls {
   installAndOpen(wanted: ContentToOpen, info: PassedInfo, place: Place, from: string, record: NewRecord): OpenedContent;
   /** Closes all contents and the database. */
   stop(): void;
+}
+
+/** The contents of a place that are removed together, with their files. */
+export interface Removal {
+  readonly place: Place;
+  readonly sha1s: readonly string[];
+  /** True if the update under way ends too. */
+  readonly endsUpdate: boolean;
+}
+
+/**
+ * - `file`: a downloaded file or link; `part`: an unfinished one; `upload`: the peer's copy of an uploaded file.
+ * - `replaced`: in a folder `NAME (replaced DATE)`; `version`: in the hidden previous version, or one of `--atomic`.
+ * - `work`: a record or an unfinished file of an update.
+ */
+export type DeletedKind = 'file' | 'part' | 'upload' | 'replaced' | 'version' | 'work';
+
+export interface PlannedFile {
+  readonly path: string;
+  /** The bytes that its deletion frees. */
+  readonly size: number;
+  readonly kind: DeletedKind;
+  /** Changes if the file is written to or replaced. */
+  readonly stamp: string;
+}
+
+export interface PlannedRemoval {
+  readonly deleted: readonly PlannedFile[];
+  /** The paths of the item's other files. Empty if nothing is deleted, because then all of them stay. */
+  readonly kept: readonly string[];
 }
 
 /** A complete piece that is not verified yet. */

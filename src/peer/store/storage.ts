@@ -14,7 +14,7 @@ import { PlacedContents, type StorageListener } from './placed-contents.ts';
 import { lease, poolOf, withLease } from './pool/thread-pool.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { Stage, type StageOptions } from './stage/stage.ts';
-import type { FileConditions, FileSurvey, UserModified } from './storage-messages.ts';
+import type { FileConditions, FileSurvey, PlannedRemoval, Removal, UserModified } from './storage-messages.ts';
 import {
   type ArrivedPiece,
   type ClaimChoices,
@@ -219,7 +219,12 @@ export class Storage implements ContentCalls {
     await this.#writing.call('close', sha1);
   }
 
-  /** Removes an open content from the database. @param deletesFiles deletes the files that `deletable` returns */
+  /** Returns what a removal with the files would delete now. Changes nothing. */
+  async planRemoval(removal: Removal): Promise<PlannedRemoval> {
+    return await this.#writing.call('planRemoval', removal);
+  }
+
+  /** Removes an open content from the database. @param deletesFiles deletes its files in `planRemoval` */
   async remove(sha1: string, deletesFiles: boolean): Promise<void> {
     await this.#placed.stopReading(sha1);
     await this.#writing.call('remove', sha1, deletesFiles);

@@ -16,7 +16,7 @@ import { mayShare, stayForWaiting, waitingFor, withdrawFile } from './shared-fil
 import type { UrlJob, UrlParts, VerifiedFile } from './url-job.ts';
 import { UrlProgress } from './url-progress.ts';
 import { UrlRun, type UrlRunOptions } from './url-run.ts';
-import { deleteWorkFolder, fileStateAt } from './work-folder.ts';
+import { deleteWorkFolder, fileStateAt, workFolderOf } from './work-folder.ts';
 
 /** A stall is no event of its own, so listeners look for one this often. */
 const TELL_MS = 1_000;
@@ -140,13 +140,12 @@ export class UrlDownload {
   /** The content of a complete one must be removed by itself. @throws also as `WorkFolder` */
   remove(deletesFiles: boolean): Promise<void> {
     const removal = this.#command(async () => {
-      const { state } = this;
-      if (state.name !== 'complete') {
+      if (this.#state.name !== 'complete') {
         await this.#stop({ name: 'paused' });
         await withdrawFile(this.#parts, this.#job);
       }
       if (deletesFiles) await deleteWorkFolder(this.path);
-      if (deletesFiles && state.name === 'complete' && this.#isUntouched(state.file)) rmSync(this.path);
+      if (deletesFiles && this.#isDeletable([])) rmSync(this.path);
       await this.#owner.save(this, undefined);
       await this.#stop({ name: 'removed' });
     });
@@ -154,9 +153,14 @@ export class UrlDownload {
     return removal;
   }
 
-  /** Makes a finished file the user's own if the user shares or sends it, so that no removal deletes it. */
+  /** Returns the paths that `remove` deletes. @param leaving the sha1s that are removed before it */
+  deletable(leaving: readonly string[]): { readonly parts: string; readonly file: string | undefined } {
+    return { parts: workFolderOf(this.path), file: this.#isDeletable(leaving) ? this.path : undefined };
+  }
+
+  /** Makes a finished file the user's own if the user shares it, so that no removal deletes it. */
   async leaveToUserIfShared(): Promise<void> {
-    const isShared = this.#parts.entries.at(this.#job).contents.some(({ sharedPath }) => sharedPath !== undefined);
+    const isShared = this.#shares.some(({ sent }) => !sent);
     if (!isShared || !this.#job.file?.isOurs) return;
     await this.#command(async () => {
       if (this.#state.name === 'running' || !this.#job.file) return;
@@ -186,7 +190,14 @@ export class UrlDownload {
     if (this.waiting > 0) await stayForWaiting(this.content!, this.#membership?.meeting, signal);
   }
 
-  #isUntouched({ isOurs, state }: VerifiedFile): boolean {
+  /** The contents with which the user shares or sends its file. */
+  get #shares(): PeerContent[] {
+    return this.#parts.entries.at(this.#job).contents.filter(({ sharedPath }) => sharedPath !== undefined);
+  }
+
+  #isDeletable(leaving: readonly string[]): boolean {
+    if (this.#state.name !== 'complete' || this.#shares.some(({ sha1 }) => !leaving.includes(sha1))) return false;
+    const { isOurs, state } = this.#state.file;
     const present = orNothing(() => fileStateAt(this.path));
     return isOurs && isSameStored(state, present);
   }

@@ -19,6 +19,7 @@ import {
 import { moveEntry } from '../work-folders/move-entry.ts';
 import { parentOf } from '../work-folders/paths.ts';
 import type { Place } from '../work-folders/place.ts';
+import { ReplacedFolders } from '../work-folders/replaced-folders.ts';
 import { Trash } from '../work-folders/trash.ts';
 import { VersionFolders } from '../work-folders/version-folders.ts';
 import { WorkDisks } from '../work-folders/work-disks.ts';
@@ -67,6 +68,7 @@ export class WorkFolder {
   readonly #calls: SwitchCalls;
   readonly #scope: Scope;
   readonly #kept: KeptFiles;
+  readonly #replaced: ReplacedFolders;
 
   /** Creates the folder if it is missing. @throws BAD_WORK_FOLDER */
   constructor(place: Place, calls: SwitchCalls, scope: Scope) {
@@ -78,6 +80,7 @@ export class WorkFolder {
     this.path = this.disks.main;
     this.bases = new Bases(join(this.path, 'bases'));
     this.#kept = new KeptFiles(join(this.path, 'kept'));
+    this.#replaced = new ReplacedFolders(place, this.path);
   }
 
   /** The path of the list in ../../store/stage/withheld-copies.ts. */
@@ -86,7 +89,7 @@ export class WorkFolder {
   }
 
   get hasJournal(): boolean {
-    return this.#phase() !== undefined;
+    return phaseOf(this.path) !== undefined;
   }
 
   get hasGivenUpPrevious(): boolean {
@@ -104,7 +107,7 @@ export class WorkFolder {
    */
   async makeRoom(): Promise<void> {
     const previous = await this.previous();
-    const marks = this.#previousMarks();
+    const marks = previousMarks(this.path);
     const isAtomic = this.versions.shown !== undefined;
     // The version folder that a journal names is not shown yet.
     const mustStay = isAtomic ? this.hasJournal : previous?.at !== undefined;
@@ -141,7 +144,7 @@ export class WorkFolder {
     this.#openRetired(change);
     writeRecord(join(this.path, 'retired', 'version.json'), previous);
     for (const work of this.disks.all) for (const folder of [join(work, 'retired'), work]) syncFolder(folder);
-    writeRecord(this.#journal('begun'), journal);
+    writeRecord(journalOf(this.path, 'begun'), journal);
     syncFolder(this.path);
     await this.#apply(change, this.#live(), 'begun');
     return await this.#finish(journal);
@@ -149,10 +152,10 @@ export class WorkFolder {
 
   /** Finishes a switch that was interrupted. @returns undefined if there was none, or if it had changed nothing */
   async recover(): Promise<Switched | undefined> {
-    const phase = this.#phase();
+    const phase = phaseOf(this.path);
     this.disks.forget();
     if (phase === undefined) return void this.clear();
-    const journal = await readJournal(this.#journal(phase));
+    const journal = await readJournal(journalOf(this.path, phase));
     const { standIn, change } = journal;
     bringToTheirDisks(change.arriving, this.disks);
     if (phase !== 'added') this.#openRetired(change);
@@ -166,9 +169,9 @@ export class WorkFolder {
 
   /** Ends a switch that was reported. */
   close(): void {
-    const phase = this.#phase();
+    const phase = phaseOf(this.path);
     // The next update needs the bases of the present version too, which only the journal names.
-    if (phase && look(this.#previousRecord)) this.bases.keepOnly([this.#previousRecord, this.#journal(phase)]);
+    if (phase && look(this.#previousRecord)) this.bases.keepOnly([this.#previousRecord, journalOf(this.path, phase)]);
     this.#deleteJournal();
     this.#kept.clear();
   }
@@ -194,9 +197,13 @@ export class WorkFolder {
     this.disks.forget();
   }
 
-  /** Deletes the previous version, and all versions of `--atomic`. What the user has written there returns. */
+  /**
+   * Deletes the previous version, all versions of `--atomic`, and the replaced files. What the user has written in a
+   * hidden folder returns. `hiddenFilesOf` lists what this deletes.
+   */
   dropVersions(): void {
-    const marks = this.#previousMarks();
+    const marks = previousMarks(this.path);
+    this.#replaced.delete();
     for (const work of this.disks.all) this.#dissolve(join(work, 'previous'), marks);
     this.versions.remove(this.#kept);
     removeFile(this.withheldList);
@@ -216,7 +223,7 @@ export class WorkFolder {
       const parents = [...new Set(changedPaths(change).map(parentOf))];
       const folders = parents.filter((path) => tree.contains(path) && tree.isFolder(path)).map((path) => tree.at(path));
       syncEntries(folders, this.#calls);
-      renamePatientlySync(this.#journal(phase), this.#journal(next));
+      renamePatientlySync(journalOf(this.path, phase), journalOf(this.path, next));
       syncFolder(this.path);
       phase = next;
     };
@@ -232,10 +239,13 @@ export class WorkFolder {
   async #finish(journal: Journal): Promise<Switched> {
     const { change, isRepair, keptIn, shown } = journal;
     if (shown !== undefined) this.versions.show(shown, this.#kept);
-    const marks = isRepair ? retiredBy(change) : this.#previousMarks();
+    const marks = isRepair ? retiredBy(change) : previousMarks(this.path);
     // The main one comes last, because it has the marks of all.
     for (const work of this.disks.all.filter((each) => look(join(each, 'retired')))) {
-      if (keptIn !== undefined) this.#reveal(join(work, 'retired', 'files', this.#place.savedAs), keptIn);
+      if (keptIn !== undefined) {
+        this.#reveal(join(work, 'retired', 'files', this.#place.savedAs), keptIn);
+        this.#replaced.record(keptIn, retiredBy(change));
+      }
       this.#dissolve(join(work, isRepair ? 'retired' : 'previous'), marks);
       if (!isRepair) moveEntry(join(work, 'retired'), join(work, 'previous'));
     }
@@ -261,11 +271,6 @@ export class WorkFolder {
     syncEntries([live.at(path), live.at(parentOf(path))], this.#calls);
   }
 
-  #previousMarks(): Marks {
-    const path = join(this.path, 'previous', this.hasGivenUpPrevious ? GIVEN_UP : 'version.json');
-    return look(path) ? readRetired(path) : [];
-  }
-
   #dissolve(folder: string, marks: Marks): void {
     this.#dissolveFiles(folder, marks);
     deleteTree(folder);
@@ -284,17 +289,9 @@ export class WorkFolder {
   }
 
   #deleteJournal(): void {
-    const phase = this.#phase();
-    if (phase !== undefined) removeFile(this.#journal(phase));
+    const phase = phaseOf(this.path);
+    if (phase !== undefined) removeFile(journalOf(this.path, phase));
     syncFolder(this.path);
-  }
-
-  #phase(): Phase | undefined {
-    return PHASES.find((phase) => look(this.#journal(phase)));
-  }
-
-  #journal(phase: Phase): string {
-    return join(this.path, `journal-${phase}.json`);
   }
 
   get #previousRecord(): string {
@@ -304,6 +301,21 @@ export class WorkFolder {
   #live(): RealTree {
     return new RealTree(this.#place.folder);
   }
+}
+
+/** Returns undefined if no switch is under way. @param work the main work folder */
+export function phaseOf(work: string): Phase | undefined {
+  return PHASES.find((phase) => look(journalOf(work, phase)));
+}
+
+/** Returns the entries of the previous version. @param work the main work folder */
+export function previousMarks(work: string): Marks {
+  const record = [GIVEN_UP, 'version.json'].map((name) => join(work, 'previous', name)).find((path) => look(path));
+  return record ? readRetired(record) : [];
+}
+
+function journalOf(work: string, phase: Phase): string {
+  return join(work, `journal-${phase}.json`);
 }
 
 async function despiteChanges(scope: Scope, tree: RealTree, step: () => void): Promise<void> {

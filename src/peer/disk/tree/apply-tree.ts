@@ -12,7 +12,7 @@ import { MODE_BITS } from '../../base/manifest/manifest.ts';
 import { COARSEST_US, HAS_MODES } from '../disk-attributes.ts';
 import { fileError } from '../disk-errors.ts';
 import { type FileCalls, SYNC_ALL_FROM } from '../disk-files.ts';
-import { codeOf } from '../system-errors.ts';
+import { codeOf, orNothing } from '../system-errors.ts';
 import { CopyFolder, type Found, Refusal, setFolderMode, type TreeRoot, targetOf } from './copy-folder.ts';
 import { judgeLinks, judgeNames } from './judge-entries.ts';
 import type { NotCopied, Tree, TreeFolder, TreeLink } from './tree.ts';
@@ -77,6 +77,12 @@ export function* unlockFolders(root: TreeRoot): Steps {
 export function* removeTree(root: TreeRoot): Steps {
   yield* unlockFolders(root);
   yield* remove(new CopyFolder(root), wantedTree(root.tree, root.files));
+}
+
+/** Returns the full paths of the links that `removeTree` removes. */
+export function ownLinks(root: TreeRoot): string[] {
+  const copy = new CopyFolder(root);
+  return wantedTree(root.tree, root.files).links.flatMap((link) => orNothing(() => copy.ownLink(link)) ?? []);
 }
 
 function* remove(copy: CopyFolder, { folders, links }: Tree): Steps {

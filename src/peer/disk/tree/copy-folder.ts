@@ -112,11 +112,17 @@ export class CopyFolder {
   }
 
   /** Removes a link if it is this peer's and still has its target. @throws as `find` */
-  removeLink({ path, target }: TreeLink): void {
+  removeLink(link: TreeLink): void {
+    const fullPath = this.ownLink(link);
+    if (fullPath === undefined) return;
+    unlinkSync(fullPath);
+    this.changed.add(dirname(fullPath));
+  }
+
+  /** Returns the full path of a link if `removeLink` would remove it. @throws as `find` */
+  ownLink({ path, target }: TreeLink): string | undefined {
     const found = this.find(path);
-    if (targetOf(found) !== target || !this.isOurs(found)) return;
-    unlinkSync(found.fullPath);
-    this.changed.add(dirname(found.fullPath));
+    return targetOf(found) === target && this.isOurs(found) ? found.fullPath : undefined;
   }
 
   /** Removes a folder if it is this peer's. @throws as `find`, also if it is not empty */

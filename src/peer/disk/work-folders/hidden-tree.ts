@@ -34,6 +34,12 @@ export function knownEntries(marks: Marks): KnownEntries {
   return new Map([['', FOLDER_MARK], ...all.map(([path, mark]) => [asBytes(`/${path}`), mark] as const)]);
 }
 
+/** Returns whether `dissolveTree` deletes an entry. @param inside its key in `known` */
+export function isPeersEntry(known: KnownEntries, inside: string, path: string | Buffer, stats: BigIntStats): boolean {
+  const isCache = stats.isDirectory() ? isCacheFolder(inside) : stats.isFile() && hasCacheName(inside);
+  return isCache || markOf(path, stats) === known.get(inside);
+}
+
 /** Deletes a tree that no other program has ever seen. @param top inside a hidden folder of this peer */
 export function deleteTree(top: string): void {
   const trash = new Trash(dirname(top));
@@ -65,8 +71,7 @@ export function dissolveTree(
     const from = raw(base + inside);
     const stats = look(from);
     if (!stats || isDeletedName(posix.basename(inside))) return;
-    const isCache = stats.isDirectory() ? isCacheFolder(inside) : stats.isFile() && hasCacheName(inside);
-    if (!isCache && markOf(from, stats) !== known.get(inside)) {
+    if (!isPeersEntry(known, inside, from, stats)) {
       const why = known.has(inside) ? 'edited' : 'added';
       const stranger = { from, inside, stats, path: raw(inside.slice(1)).toString(), why } as const;
       // A folder gets another parent only if it may be written to.

@@ -106,7 +106,7 @@ export class VersionFolders {
   /** Builds the folder of a version, durably. Its files must be durable and read-only. @returns its number */
   build({ folders, entries }: VersionTree, calls: SwitchCalls): number {
     openOwnFolder(this.#path, 0o777);
-    const number = Math.max(0, ...this.#numbers()) + 1;
+    const number = Math.max(0, ...this.numbers()) + 1;
     const tree = new RealTree(this.folderOf(number));
     mkdirSync(tree.at(''));
     for (const { path, mode = 0o777 } of folders) mkdirSync(tree.at(path), mode | 0o700);
@@ -124,7 +124,7 @@ export class VersionFolders {
       setAttributes(tree.at(path), { mode: created & (mode | 0o7000) & ~0o222, mtimeUs });
     }
     replaceFileSync(
-      this.#marksFile(number),
+      this.marksFile(number),
       JSON.stringify([...marks, ...folders.map(({ path }) => [path, FOLDER_MARK])]),
     );
     syncEntries([...folders.map(({ path }) => tree.at(path)), tree.at(''), this.#path], calls);
@@ -133,7 +133,7 @@ export class VersionFolders {
 
   /** Returns the entries that a version was built with. */
   marksOf(number: number): Marks | undefined {
-    const path = this.#marksFile(number);
+    const path = this.marksFile(number);
     return look(path) && JSON.parse(readFileSync(path, 'utf8'));
   }
 
@@ -152,8 +152,8 @@ export class VersionFolders {
   /** Deletes the versions whose building was interrupted. */
   dropUnfinished(): void {
     const { shown } = this;
-    for (const number of this.#numbers())
-      if (number !== shown && !look(this.#marksFile(number))) deleteTree(this.folderOf(number));
+    for (const number of this.numbers())
+      if (number !== shown && !look(this.marksFile(number))) deleteTree(this.folderOf(number));
   }
 
   /**
@@ -167,7 +167,7 @@ export class VersionFolders {
     const live = new RealTree(this.folderOf(shown ?? 0));
     const yours = withEnding(this.#place.savedAs, ' (yours)', false);
     const trash = new Trash(this.#path);
-    for (const number of this.#numbers().filter((each) => each !== shown)) {
+    for (const number of this.numbers().filter((each) => each !== shown)) {
       const rescue = ({ from, path, why, stats }: Stranger) => {
         // The shown version shares only files with the published bytes.
         if (isSameEntry(stats, live.look(path))) return stays(number) ? undefined : removeFile(from);
@@ -177,7 +177,7 @@ export class VersionFolders {
       };
       const known = knownEntries(this.marksOf(number) ?? []);
       dissolveTree(this.folderOf(number), known, rescue, stays(number) ? undefined : trash);
-      if (!stays(number)) removeFile(this.#marksFile(number));
+      if (!stays(number)) removeFile(this.marksFile(number));
     }
     trash.empty();
   }
@@ -190,11 +190,11 @@ export class VersionFolders {
   }
 
   /** A version without this file was never shown. */
-  #marksFile(number: number): string {
+  marksFile(number: number): string {
     return `${this.folderOf(number)}.json`;
   }
 
-  #numbers(): number[] {
+  numbers(): number[] {
     if (!look(this.#path)) return [];
     openOwnFolder(this.#path, 0o777);
     return readdirSync(this.#path)

@@ -155,9 +155,10 @@ export class OwnFiles {
   /**
    * Returns the indexes of the files that are this peer's. Files that now lie behind a link are not among them.
    * @param isEdited returns whether another program has changed a file
+   * @param leaving see `originalsOf`
    */
-  deletable(isEdited: (index: number) => boolean): number[] {
-    const isOriginal = originalsOf(this.#database, this.#sha1);
+  deletable(isEdited: (index: number) => boolean, leaving: readonly string[]): number[] {
+    const isOriginal = originalsOf(this.#database, this.#sha1, leaving);
     const isCreated = (index: number) => unlessFileError(() => this.isCreated(index, isEdited));
     const isKept = (index: number) =>
       !this.#names.isPart(index) && isOriginal(this.#path(index), this.identityOf(index) ?? '');

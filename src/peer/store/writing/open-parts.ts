@@ -77,7 +77,7 @@ function locateShare(opener: Opener, wanted: ContentToOpen, info: ContentInfo): 
       version,
       replaces: replaced?.sha1,
     });
-    database.saveSharedAs(sha1, areCopies ? 'copies' : 'originals');
+    database.saveSharedAs(sha1, areCopies ? 'copies' : 'originals', !info.sent);
   };
   if (hasOtherRows) database.together(save);
   else saveRow(database, former, save);

@@ -1,4 +1,4 @@
-import { relative, sep } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { loadNative } from '../../../net/platform.ts';
 import type { Timer } from '../../../runtime/clock.ts';
@@ -20,6 +20,7 @@ import { requireSpace } from '../require-space.ts';
 import type {
   ChunkToWrite,
   ClaimChoices,
+  DeletedKind,
   FileNews,
   FileSurvey,
   FinishedContent,
@@ -189,12 +190,35 @@ export class WritableContent {
     this.#writer.scope.logger.warn({ err: error }, 'cannot save the last pieces');
   }
 
+  /** Returns the full paths of what `deleteFiles` deletes. @param leaving the sha1s that are removed together */
+  async deletable(leaving: readonly string[]): Promise<Map<string, DeletedKind>> {
+    const { sha1, store, files, applied } = this.parts;
+    const { indexes, keepsTree } = this.#deletion(leaving);
+    const kind = this.#writer.database.sharedAs(sha1) === 'copies' ? 'upload' : 'file';
+    const found = new Map<string, DeletedKind>();
+    for (const index of indexes) {
+      const { path, isPart } = store.locate(index);
+      found.set(join(files.folder, ...path), isPart ? 'part' : kind);
+    }
+    const links = applied && !keepsTree ? await this.#inTurns(applied.ownLinks()) : [];
+    for (const link of links) found.set(link, kind);
+    return found;
+  }
+
   async deleteFiles(): Promise<void> {
     const { sha1, store, applied, isAtomic } = this.parts;
     this.#cancelTimer();
+    const { indexes, keepsTree } = this.#deletion([sha1]);
+    if (applied) await this.#inTurns(applied.deleteAll(indexes, keepsTree));
+    else if (!isAtomic) store.deleteFiles(indexes);
+  }
+
+  #deletion(leaving: readonly string[]): { readonly indexes: number[]; readonly keepsTree: boolean } {
+    const { sha1, store, isAtomic } = this.parts;
+    const { database } = this.#writer;
     // The links and empty folders of a download that the user has shared stay too.
-    if (applied && this.#writer.database.sharedAs(sha1) !== 'originals') await this.#inTurns(applied.deleteAll());
-    else if (!isAtomic) store.deleteFiles();
+    const keepsTree = database.sharedAs(sha1) === 'originals' || database.sharedWithin(sha1, leaving).length > 0;
+    return { indexes: isAtomic ? [] : store.deletable(leaving), keepsTree };
   }
 
   /** Closes the files and cancels the timer. Saves nothing. */

@@ -77,6 +77,11 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     saveNotCopied: (sha1, notCopied) => database.saveNotCopied(sha1, notCopied),
     close: (sha1) => withContents((loaded) => loaded.close(sha1)),
     deletable: (sha1) => opened(sha1).parts.store.deletable(),
+    planRemoval: (removal) =>
+      withContents(async (loaded) => {
+        const { planRemoval } = await import('./removal-plan.ts');
+        return await planRemoval(database, removal, loaded);
+      }),
     remove: (sha1, deletesFiles) => withContents((loaded) => loaded.remove(sha1, deletesFiles)),
     chunkPage: (sha1, limit, after) => database.chunkPage(sha1, limit, after),
     recordAt: (place) => recordAt(database, place),

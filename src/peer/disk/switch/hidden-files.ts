@@ -1,0 +1,66 @@
+// Looks at what updates keep for a place besides its live folder. It changes nothing and takes no lock.
+
+import { join, relative, sep } from 'node:path';
+import { type FileOnDisk, filesBelow } from '../files-below.ts';
+import { look } from '../work-folders/entries.ts';
+import { isPeersEntry, knownEntries, type Marks } from '../work-folders/hidden-tree.ts';
+import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../work-folders/place.ts';
+import { asBytes } from '../work-folders/raw-names.ts';
+import { ReplacedFolders } from '../work-folders/replaced-folders.ts';
+import { VersionFolders } from '../work-folders/version-folders.ts';
+import { WorkDisks } from '../work-folders/work-disks.ts';
+import { phaseOf, previousMarks } from './work-folder.ts';
+
+export interface HiddenFiles {
+  /** Of an unfinished update. `WorkFolder.dropStaged` deletes them. */
+  readonly staged: FileOnDisk[];
+  /** `WorkFolder.dropVersions` deletes these three. The first has the previous version, and all those of `--atomic`. */
+  readonly versions: FileOnDisk[];
+  readonly replaced: FileOnDisk[];
+  readonly records: FileOnDisk[];
+  /** All folders that have any of these, or files of the user. */
+  readonly folders: string[];
+}
+
+export function hiddenFilesOf(place: Place): HiddenFiles {
+  const { beside, inside } = workFoldersOf(place);
+  const disks = look(beside) || look(inside) ? new WorkDisks(place) : undefined;
+  const main = disks?.main ?? beside;
+  const replaced = new ReplacedFolders(place, main);
+  const atomic = join(place.folder, hiddenName(place, 'versions'));
+  const found: HiddenFiles = {
+    staged: [],
+    versions: [],
+    replaced: [],
+    records: [],
+    folders: [...replaced.paths, atomic],
+  };
+  // Nothing is deleted before an interrupted switch is finished.
+  if (phaseOf(main)) return found;
+  const marks = previousMarks(main);
+  for (const work of disks?.all ?? []) {
+    const previous = join(work, 'previous', 'files');
+    found.folders.push(previous);
+    for (const file of peersFiles(previous, marks)) found.versions.push(file);
+    for (const file of filesBelow(work)) {
+      if (file.path.startsWith(join(work, 'staged', sep))) found.staged.push(file);
+      else if (!file.path.startsWith(previous + sep)) found.records.push(file);
+    }
+  }
+  const versions = new VersionFolders(place);
+  if (versions.shown !== undefined) found.records.push(...filesBelow(pathOfPlace(place)));
+  for (const number of versions.numbers()) {
+    for (const file of peersFiles(versions.folderOf(number), versions.marksOf(number) ?? [])) found.versions.push(file);
+    found.records.push(...filesBelow(versions.marksFile(number)));
+  }
+  return { ...found, replaced: replaced.unchanged() };
+}
+
+/** Yields the files that `dissolveTree` deletes. */
+function peersFiles(top: string, marks: Marks): IteratorObject<FileOnDisk> {
+  const known = knownEntries(marks);
+  return filesBelow(top).filter(({ path, stats }) => {
+    const inside = asBytes(`/${relative(top, path).replaceAll(sep, '/')}`);
+    return isPeersEntry(known, inside, path, stats);
+  });
+}

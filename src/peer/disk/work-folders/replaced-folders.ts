@@ -1,0 +1,96 @@
+import { readdirSync, readFileSync, rmdirSync, unlinkSync } from 'node:fs';
+import { dirname, join, relative, sep } from 'node:path';
+import { withEnding } from '../../../bittorrent/repaired-paths.ts';
+import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
+import { type FileOnDisk, filesBelow } from '../files-below.ts';
+import { orNothing } from '../system-errors.ts';
+import { look, markOf, whileWritable } from './entries.ts';
+import type { Marks } from './hidden-tree.ts';
+import type { Place } from './place.ts';
+
+/** What an update adds to the name of the folder with the files that it has replaced. */
+export const REPLACED_ENDING = / \(replaced \d{4}-\d\d-\d\d(?:, \d+)?\)/;
+
+/** `stampOf` by the path in the download folder. */
+type Stamps = Record<string, string>;
+
+/**
+ * The visible folders with the files that deliveries have replaced, such as `exam (replaced 2026-03-31)`. Users work in
+ * them, so a list in the work folder tells which files are still as the update has left them.
+ */
+export class ReplacedFolders {
+  readonly #place: Place;
+  readonly #work: string;
+  readonly #list: string;
+
+  /** @param work the main work folder. The folders lie beside it */
+  constructor(place: Place, work: string) {
+    this.#place = place;
+    this.#work = work;
+    this.#list = join(work, 'replaced.json');
+  }
+
+  /** Their paths. For a download of a single file, they are files. */
+  get paths(): string[] {
+    const parent = dirname(this.#work);
+    const isOurs = (name: string): boolean => {
+      const ending = name.match(new RegExp(REPLACED_ENDING, 'g'))?.at(-1);
+      return (
+        ending !== undefined && [true, false].some((isFile) => withEnding(this.#place.savedAs, ending, isFile) === name)
+      );
+    };
+    const names = orNothing(() => readdirSync(parent)) ?? [];
+    return names.filter(isOurs).map((name) => join(parent, name));
+  }
+
+  /** Returns the files that nobody has changed or added. */
+  unchanged(): FileOnDisk[] {
+    const stamps = this.#read();
+    return this.paths
+      .flatMap((path) => [...filesBelow(path)])
+      .filter((file) => stamps[this.#keyOf(file)] === stampOf(file));
+  }
+
+  /**
+   * Lists the files that a switch has just moved into a new folder.
+   * @param folder its path in the download folder
+   * @param retired the published files, by their former paths
+   */
+  record(folder: string, retired: Marks): void {
+    const marks = new Map(retired);
+    const stamps = this.#read();
+    for (const file of filesBelow(join(this.#place.folder, folder))) {
+      const key = this.#keyOf(file);
+      const formerPath = this.#place.savedAs + key.slice(folder.length);
+      if (marks.get(formerPath) === markOf(file.path, file.stats)) stamps[key] = stampOf(file);
+    }
+    if (Object.keys(stamps).length > 0) replaceFileSync(this.#list, JSON.stringify(stamps));
+  }
+
+  /** Deletes the `unchanged` files, the folders that this empties, and the list. */
+  delete(): void {
+    const parents = new Set<string>();
+    for (const { path } of this.unchanged()) {
+      whileWritable(dirname(path), () => unlinkSync(path));
+      for (let folder = dirname(path); folder !== dirname(this.#work); folder = dirname(folder)) parents.add(folder);
+    }
+    // A folder is empty only once those inside it are gone.
+    for (const folder of [...parents].sort((a, b) => b.length - a.length)) {
+      orNothing(() => whileWritable(dirname(folder), () => rmdirSync(folder)));
+    }
+    if (look(this.#list)) unlinkSync(this.#list);
+  }
+
+  #read(): Stamps {
+    return orNothing(() => JSON.parse(readFileSync(this.#list, 'utf8')) as Stamps) ?? {};
+  }
+
+  #keyOf({ path }: FileOnDisk): string {
+    return relative(this.#place.folder, path).replaceAll(sep, '/');
+  }
+}
+
+/** No program can write to a file and keep the time of its last change. */
+function stampOf({ stats }: FileOnDisk): string {
+  return `${stats.size} ${stats.mtimeNs} ${stats.ctimeNs}`;
+}

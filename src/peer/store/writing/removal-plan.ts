@@ -1,0 +1,44 @@
+// What removing an item with its files deletes, and what stays. Each part comes from the code that deletes it.
+
+import { realpathSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { filesBelow } from '../../disk/files-below.ts';
+import { hiddenFilesOf } from '../../disk/switch/hidden-files.ts';
+import { orNothing } from '../../disk/system-errors.ts';
+import { pathOfPlace } from '../../disk/work-folders/place.ts';
+import type { PeerDatabase } from '../database.ts';
+import { PlannedFiles } from '../planned-files.ts';
+import type { PlannedRemoval, Removal } from '../storage-messages.ts';
+import type { OpenContents } from './open-contents.ts';
+
+/** @throws {FileError} */
+export async function planRemoval(
+  database: PeerDatabase,
+  { place, sha1s, endsUpdate }: Removal,
+  contents: OpenContents,
+): Promise<PlannedRemoval> {
+  const planned = new PlannedFiles();
+  const real = orNothing(() => realpathSync(place.folder)) ?? place.folder;
+  const there = database.savedAs(place.folder, place.savedAs);
+  for (const sha1 of there.filter((each) => sha1s.includes(each))) {
+    await contents.ending(sha1);
+    const deletable = (await contents.find(sha1)?.deletable(sha1s)) ?? [];
+    // The download folder may be a link.
+    for (const [path, kind] of deletable) planned.addPath(kind, join(place.folder, relative(real, path)));
+  }
+  const hidden = hiddenFilesOf(place);
+  // If the user has shared the last content of the place, its versions are the user's.
+  const isOriginal = (sha1: string): boolean => database.sharedAs(sha1) === 'originals';
+  const endsVersions = there.every((sha1) => sha1s.includes(sha1)) && !there.every(isOriginal);
+  if (endsVersions) {
+    planned.add('replaced', hidden.replaced);
+    planned.add('version', hidden.versions);
+    planned.add('work', hidden.records);
+  }
+  if (endsVersions || endsUpdate) planned.add('work', hidden.staged);
+  const deleted = planned.all;
+  // A shared folder may have millions of files, and all of them stay.
+  const tops = deleted.length > 0 ? [pathOfPlace(place), ...hidden.folders] : [];
+  const present = new Set(tops.values().flatMap((top) => filesBelow(top).map(({ path }) => path)));
+  return { deleted, kept: [...present].filter((path) => !planned.has(path)) };
+}

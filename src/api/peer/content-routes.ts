@@ -11,9 +11,9 @@ import {
   ContentFolderQuerySchema,
   ContentFolderSchema,
   DeletableFilesSchema,
+  DeletableQuerySchema,
   FilesQuerySchema,
   FilesSchema,
-  MAX_FILES_PAGE,
 } from './file-schemas.ts';
 import { refuse } from './peer-errors.ts';
 import { versionWithFiles } from './peer-routes.ts';
@@ -138,15 +138,22 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
       url: '/api/v1/contents/:sha1/deletable',
       schema: {
         operationId: 'getDeletableFiles',
-        summary:
-          'List the files that can be deleted with the content: this peer created them, and nobody changed them since',
+        summary: 'List the files that `removeContent` deletes with `deleteFiles`, and those that stay',
         params: ContentParamsSchema,
-        response: { 200: DeletableFilesSchema, 404: ErrorSchema, 422: ErrorSchema },
+        querystring: DeletableQuerySchema,
+        response: { 200: DeletableFilesSchema, 400: ErrorSchema, 404: ErrorSchema, 422: ErrorSchema },
       },
-      handler: async ({ params: { sha1 } }) => {
-        const all = await (await present(sha1)).deletable();
-        const bytes = all.reduce((sum, { size }) => sum + size, 0);
-        return { files: all.slice(0, MAX_FILES_PAGE), total: all.length, bytes };
+      handler: async ({ params: { sha1 }, query: { limit } }) => {
+        const { id, folder, deleted, kept } = await peer.planRemoval(sha1).catch(refuse);
+        return {
+          id,
+          folder,
+          files: deleted.slice(0, limit),
+          total: deleted.length,
+          bytes: deleted.reduce((sum, { size }) => sum + size, 0),
+          kept: kept.slice(0, limit),
+          keptTotal: kept.length,
+        };
       },
     });
 

@@ -32,15 +32,33 @@ export const RemoveQuerySchema = z.object({
   deleteFiles: flag.meta({
     description: 'Also delete the files that `getDeletableFiles` lists. All other files always stay',
   }),
+  planId: z.string().max(MAX_TEXT).optional().meta({
+    description: 'The `id` from `getDeletableFiles`. If that list has changed, the reply is 409 and nothing is deleted',
+  }),
+});
+
+export const DeletableQuerySchema = z.object({
+  limit: z.coerce.number().int().min(1).default(MAX_FILES_PAGE).meta({ description: 'Maximum length of each list' }),
 });
 
 export const DeletableFilesSchema = z
   .object({
-    files: z
-      .array(z.object({ path: z.string(), size: bytes }))
-      .meta({ description: `At most ${MAX_FILES_PAGE} of them` }),
+    id: z.string().meta({ description: 'The same for as long as the same unchanged files would be deleted' }),
+    folder: z.string().nullable().meta({ description: 'The paths are relative to it' }),
+    files: z.array(
+      z.object({
+        path: z.string(),
+        size: bytes.meta({ description: 'Bytes that its deletion frees' }),
+        kind: z.enum(['file', 'part', 'upload', 'replaced', 'version', 'work']).meta({
+          description:
+            'A download, an unfinished one, the copy of an upload, a file in `NAME (replaced DATE)`, one of a hidden version, or a work file of updates',
+        }),
+      }),
+    ),
     total: count,
     bytes,
+    kept: z.array(z.string()).meta({ description: 'The files that stay. Empty if `total` is 0: then all of them stay' }),
+    keptTotal: count,
   })
   .meta({ id: 'DeletableFiles' });
 export type DeletableFilesView = z.infer<typeof DeletableFilesSchema>;

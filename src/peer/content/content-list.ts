@@ -176,7 +176,7 @@ export class ContentList {
   }
 
   /**
-   * Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`).
+   * Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Storage.planRemoval`).
    */
   async remove(sha1: string, deletesFiles = false): Promise<void> {
     if (!this.get(sha1)) return await this.removed(sha1);

@@ -338,7 +338,7 @@ export class DownloadManager implements ContentHost {
 
   /**
    * Removes a content.
-   * @param deletesFiles also deletes the files that `Download.deletable` returns; all others stay
+   * @param deletesFiles also deletes its files in `Storage.planRemoval`; all others stay
    * @throws {StoreError}
    */
   async remove(sha1: string, deletesFiles = false): Promise<void> {

@@ -164,12 +164,6 @@ export class LocalContent {
     return patterns.filter((pattern) => this.#matching([pattern]).length === 0);
   }
 
-  /** Returns the files that this peer created, and that nobody has changed since. */
-  async deletable(): Promise<{ path: string; size: number }[]> {
-    const files = (await this.#content.download?.deletable()) ?? [];
-    return files.map(({ path, length }) => ({ path: path.join('/'), size: length }));
-  }
-
   /** Hashes the files again, and resolves when that is over. @throws {PeerError} NOT_NOW, immediately */
   recheck(): Promise<void> {
     const { download, state } = this.#content;

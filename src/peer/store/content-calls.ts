@@ -75,7 +75,4 @@ export interface ContentCalls {
    * pieces first, and fails with CHANGED or MISSING only if they are wrong.
    */
   read(sha1: string, offset: number, into: Uint8Array): Promise<void>;
-
-  /** Returns the indexes of the files that this peer created and nobody changed since. */
-  deletable(sha1: string): Promise<number[]>;
 }

@@ -141,7 +141,10 @@ describe('An unfinished file', { concurrency: true }, () => {
     const second = new TestCopy(t, THREE, first.folder);
     assert.deepEqual([...(await second.begin()).have], [0, 2]);
     await second.complete();
-    assert.deepEqual(await second.storage.deletable(second.sha1), [0, 1, 2]);
+    const [{ folder, savedAs }] = await second.storage.contents();
+    const removal = { place: { folder, savedAs: savedAs! }, sha1s: [second.sha1], endsUpdate: false };
+    const { deleted, kept } = await second.storage.planRemoval(removal);
+    assert.deepEqual([deleted.length, kept], [3, []]);
   });
 
   it('keeps both its names from other contents', async (t) => {

@@ -259,10 +259,6 @@ export class PlacedContents implements ContentCalls {
     }
   }
 
-  async deletable(sha1: string): Promise<number[]> {
-    return await this.#writing.call('deletable', sha1);
-  }
-
   /** Call this before the writing thread closes or removes the content. */
   async stopReading(sha1: string): Promise<void> {
     this.#forgetChanges(sha1);

@@ -72,8 +72,6 @@ export interface WritingCalls extends EntryCalls {
   forgetFiles(sha1: string): void;
   saveNotCopied(sha1: string, notCopied: OpenedContent['notCopied']): void;
   close(sha1: string): void;
-  /** Returns the indexes of the files that `remove` would delete. */
-  deletable(sha1: string): number[];
   /** The paths are full ones. */
   planRemoval(removal: Removal): PlannedRemoval;
   remove(sha1: string, deletesFiles: boolean): void;

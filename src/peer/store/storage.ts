@@ -125,10 +125,6 @@ export class Storage implements ContentCalls {
     return this.#callsFor(sha1).read(sha1, offset, into);
   }
 
-  deletable(sha1: string): Promise<number[]> {
-    return this.#callsFor(sha1).deletable(sha1);
-  }
-
   #callsFor(sha1: string): ContentCalls {
     return this.staged(sha1)?.content ?? this.#placed;
   }

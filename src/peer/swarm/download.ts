@@ -222,12 +222,6 @@ export class Download implements DownloadStatus {
     if (!this.#storage.readCached(this.sha1, offset, into)) await this.#storage.read(this.sha1, offset, into);
   }
 
-  /** Returns the files that can be deleted with the content: this peer created them, and nobody changed them since. */
-  async deletable(): Promise<ContentFile[]> {
-    const indexes = await this.#storage.deletable(this.sha1);
-    return indexes.map((index) => this.info.files.at(index));
-  }
-
   /** Indexes of the files that the user does not want. */
   get unwanted(): Bitfield {
     return this.files.unwanted;

@@ -40,9 +40,10 @@ export async function recheck(sha1: string): Promise<void> {
   await send('POST', `${CONTENTS}/${sha1}/recheck`).catch(toastError);
 }
 
-/** Removes a content. @param deletesFiles also deletes the files that this peer created for it @throws {ApiFailure} */
-export async function remove(sha1: string, deletesFiles: boolean): Promise<void> {
-  await send('DELETE', `${CONTENTS}/${sha1}?deleteFiles=${deletesFiles}`);
+/** Removes a content. @param planId also deletes the files of this plan @throws {ApiFailure} */
+export async function remove(sha1: string, planId: string | undefined): Promise<void> {
+  const query = planId === undefined ? 'deleteFiles=false' : `deleteFiles=true&planId=${planId}`;
+  await send('DELETE', `${CONTENTS}/${sha1}?${query}`);
 }
 
 /**

@@ -102,8 +102,4 @@ export class StagedContent implements ContentCalls {
     // The caller has asked the cache before the switch. All peers of this follower would wait for a new reading thread.
     if (!this.#placed.readCached(sha1, offset, into)) await this.#placed.read(sha1, offset, into);
   }
-
-  async deletable(sha1: string): Promise<number[]> {
-    return (await this.#stage.isStaged()) ? [] : await this.#placed.deletable(sha1);
-  }
 }

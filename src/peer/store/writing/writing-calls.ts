@@ -76,7 +76,6 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     forgetFiles: (sha1) => contents?.forgetFiles(sha1),
     saveNotCopied: (sha1, notCopied) => database.saveNotCopied(sha1, notCopied),
     close: (sha1) => withContents((loaded) => loaded.close(sha1)),
-    deletable: (sha1) => opened(sha1).parts.store.deletable(),
     planRemoval: (removal) =>
       withContents(async (loaded) => {
         const { planRemoval } = await import('./removal-plan.ts');

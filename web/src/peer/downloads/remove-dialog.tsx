@@ -3,18 +3,21 @@ import type { DeletableFilesView } from '../../../../src/api/peer/file-schemas.t
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { getJson } from '../../api/api-client.ts';
 import { useResource } from '../../api/use-resource.ts';
+import { Banner } from '../../components/banner.tsx';
 import { ConfirmDialog } from '../../components/dialog.tsx';
 import { CheckBox } from '../../components/field.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
-import { formatCount, formatPlural } from '../../formatting/numbers.ts';
+import { formatPlural } from '../../formatting/numbers.ts';
 import { Undelivered } from '../deliveries/undelivered.tsx';
 import { peer } from '../live/peer-live.ts';
-import { remove } from '../peer-actions.ts';
-import { lacksTorrent } from './url-words.ts';
+import { pause, remove } from '../peer-actions.ts';
+import { RemovalFiles } from './removal-files.tsx';
 
-/** Number of names to show of the files that would be deleted. */
-const MAX_SHOWN = 100;
+/** Number of names that each list shows at first. */
+const FIRST_SHOWN = 100;
+/** “Show more” multiplies it by this. */
+const MORE_FACTOR = 5;
 
 interface RemoveDialogProps {
   readonly contents: readonly PeerContentView[];
@@ -30,74 +33,78 @@ export function RemoveDialog({ open, ...props }: RemoveDialogProps & { readonly 
 }
 
 function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
-  const [deletesFiles, setDeletesFiles] = useState(false);
-  const ids = contents.map(({ id }) => id);
-  // The peer can delete the data of these, but cannot list it.
-  const unlisted = contents.filter(lacksTorrent);
-  const listed = contents.filter((content) => !lacksTorrent(content));
-  const { data, cancel } = useResource(ids.join(), (signal) =>
-    Promise.all(listed.map(({ sha1 }) => getJson<DeletableFilesView>(`/api/v1/contents/${sha1}/deletable`, signal))),
-  );
-  const total = data?.reduce((sum, each) => sum + each.total, 0) ?? 0;
-  const bytes = data?.reduce((sum, each) => sum + each.bytes, 0) ?? 0;
-  const files = data?.flatMap((each) => each.files) ?? [];
+  const [choice, setChoice] = useState<boolean>();
+  const [limit, setLimit] = useState(FIRST_SHOWN);
+  /** Each new value loads the plans again. */
+  const [round, setRound] = useState(0);
+  const [pausing, setPausing] = useState<'begun' | 'done'>();
+  const ids = [...new Set(contents.map(({ id }) => id))];
+  const loadPlans = (signal?: AbortSignal) =>
+    Promise.all(ids.map((id) => getJson<DeletableFilesView>(`/api/v1/contents/${id}/deletable?limit=${limit}`, signal)));
+  const { data: plans = [], error, busy, cancel } = useResource(`${ids} ${limit} ${round}`, loadPlans);
+  const total = plans.reduce((sum, each) => sum + each.total, 0);
+  const bytes = plans.reduce((sum, each) => sum + each.bytes, 0);
+  // Nobody would find the copy of an upload once it has left the list.
+  const areUploads = total > 0 && plans.every(({ files }) => files.every(({ kind }) => kind === 'upload'));
+  const deletesFiles = (choice ?? areUploads) && total > 0;
   // A path that is both shared and sent loses both.
   const removed = new Set(ids);
-  const audiences = peer.contents.value.map((each) => each.peek()).filter((each) => removed.has(each.id));
+  const rows = peer.contents.value.map((each) => each.peek()).filter((each) => removed.has(each.id));
   const [first] = contents;
   const isOne = contents.length === 1;
+
+  // The files of a running download would change before the user has read the list.
+  const choose = async (isChecked: boolean) => {
+    setChoice(isChecked);
+    const running = rows.filter(({ state }) => state !== 'seeding' && state !== 'paused');
+    if (isChecked && running.length > 0) {
+      setPausing('begun');
+      await Promise.all(running.map(({ id }) => pause(id)));
+      setPausing('done');
+      setRound((last) => last + 1);
+    }
+  };
+  const confirm = async () => {
+    // The peer checks this too, but by then the dialog may have closed with its page.
+    const present = deletesFiles ? await loadPlans() : plans;
+    if (present.some(({ id }, at) => id !== plans[at].id)) {
+      setRound((last) => last + 1);
+      throw new Error('The files have changed, so nothing was removed. Look at the new list, and confirm again.');
+    }
+    cancel();
+    onRemove?.();
+    for (const [at, id] of ids.entries()) await remove(id, deletesFiles ? plans[at].id : undefined).catch(toastError);
+  };
+
   return (
     <ConfirmDialog
       open
       title={isOne ? 'Remove this item?' : `Remove ${formatPlural(contents.length, 'item')}?`}
       confirm={deletesFiles ? 'Remove and delete' : 'Remove'}
       danger
-      onConfirm={async () => {
-        cancel();
-        onRemove?.();
-        for (const id of ids) await remove(id, deletesFiles).catch(toastError);
-      }}
+      disabled={deletesFiles && (busy || pausing === 'begun' || error !== undefined)}
+      onConfirm={confirm}
       onClose={onClose}
     >
       <p>
         This peer stops downloading and uploading {isOne ? <bdi class="wrap">{first.name ?? first.sha1}</bdi> : 'them'}.
-        {deletesFiles ? ' Files that you have edited or added stay on the disk.' : ' The files stay on the disk.'}
+        {!deletesFiles && ' The files stay on the disk.'}
       </p>
+      {areUploads && <p>This peer has its own copy of what you uploaded. Your original is not touched.</p>}
       {contents.some(({ answerTo }) => answerTo) && (
         <p>A removed answer no longer counts as handed in, and “Save all” leaves it out.</p>
       )}
-      <Undelivered title="Removing ends the delivery" contents={audiences} />
-      {total + unlisted.length > 0 && (
+      <Undelivered title="Removing ends the delivery" contents={rows} />
+      {error && <Banner tone="warning" title={`The files cannot be listed: ${error.message}`} />}
+      {total > 0 && (
         <CheckBox
-          label={
-            unlisted.length > 0
-              ? 'Also delete what this peer has downloaded'
-              : `Also delete ${formatPlural(total, 'file')} that this peer created (${formatBytes(bytes)})`
-          }
+          label={`Also delete ${formatPlural(total, 'file')} that this peer created (${formatBytes(bytes)})`}
           checked={deletesFiles}
-          onChange={setDeletesFiles}
+          onChange={choose}
         />
       )}
-      {deletesFiles && (
-        <details>
-          <summary>Files to delete</summary>
-          <ul class="deleted-files">
-            {unlisted.map(({ sha1, name, folder, state }) => (
-              <li key={sha1}>
-                {state !== 'seeding' && 'The unfinished data of '}
-                <bdi class="wrap">{name}</bdi> in <bdi class="wrap">{folder}</bdi>
-                {state === 'seeding' && ', if this peer created it and nobody has changed it'}
-              </li>
-            ))}
-            {files.slice(0, MAX_SHOWN).map(({ path }) => (
-              <li key={path}>
-                <bdi class="wrap">{path}</bdi>
-              </li>
-            ))}
-            {total > MAX_SHOWN && <li class="soft">and {formatCount(total - MAX_SHOWN)} more</li>}
-          </ul>
-        </details>
-      )}
+      {pausing && <p>Downloading is paused, so that the list stays true. If you cancel, press Resume.</p>}
+      {deletesFiles && <RemovalFiles plans={plans} onMore={() => setLimit(limit * MORE_FACTOR)} />}
     </ConfirmDialog>
   );
 }

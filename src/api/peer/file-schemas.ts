@@ -57,7 +57,9 @@ export const DeletableFilesSchema = z
     ),
     total: count,
     bytes,
-    kept: z.array(z.string()).meta({ description: 'The files that stay. Empty if `total` is 0: then all of them stay' }),
+    kept: z
+      .array(z.string())
+      .meta({ description: 'The files that stay. Empty if `total` is 0: then all of them stay' }),
     keptTotal: count,
   })
   .meta({ id: 'DeletableFiles' });

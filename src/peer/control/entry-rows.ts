@@ -14,3 +14,14 @@ export function rowsOf(entry: Entry, statuses: StatusList): string[] {
   // While a content is being replaced, it is not in the list.
   return sha1s.length > 0 ? sha1s : [...entry.sha1s];
 }
+
+/**
+ * Returns them in the order of their removal. Deliveries and shares come first, because they protect the files of a
+ * download. The present version comes before its update, so that a switch under way is removed with it.
+ */
+export function rowsToRemove(entry: Entry, statuses: StatusList): string[] {
+  const shares = entry.contents.filter(({ sharedPath }) => sharedPath !== undefined);
+  const isShare = (sha1: string): boolean => shares.some((share) => share.sha1 === sha1);
+  const rows = rowsOf(entry, statuses).reverse();
+  return [...rows.filter(isShare), ...rows.filter((sha1) => !isShare(sha1))];
+}

@@ -13,7 +13,7 @@ import { type Confirming, Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
 import type { TryOptions } from './deliveries/delivery-tries.ts';
 import { delivery } from './deliveries/delivery-wait.ts';
-import { rowsOf } from './entry-rows.ts';
+import { rowsOf, rowsToRemove } from './entry-rows.ts';
 import { isAway } from './listed-entries.ts';
 import { LocalContent } from './local-content.ts';
 import type { Peer, PeerNotice } from './peer.ts';
@@ -37,6 +37,7 @@ import type {
   Stall,
 } from './peer-control.ts';
 import { closedError, PeerError, unknownContent } from './peer-error.ts';
+import type { Leaving, RemovalPlan } from './removal.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
 import type { LocalGetOptions, TorrentBytes } from './start-download.ts';
@@ -60,6 +61,11 @@ export interface LocalPeerOptions extends WebDownloadsOptions {
   readonly user?: UserMemoryOptions | undefined;
   /** Called last, when the peer has closed. */
   readonly release?: () => Promise<void>;
+}
+
+export interface LocalRemoveOptions extends RemoveOptions {
+  /** From `planRemoval`. With `deleteFiles`, the removal fails with CHANGED unless it would delete exactly that. */
+  readonly planId?: string | undefined;
 }
 
 export type LocalSendOptions = SendOptions & TryOptions & Confirming & Pick<HandOutChoices, 'answeredItem'>;
@@ -231,8 +237,18 @@ export class LocalPeer implements PeerControl {
     return this.#delivery(this.#sha1Of(sha1));
   }
 
-  async remove(id: string, { deleteFiles = false }: RemoveOptions = {}): Promise<void> {
+  /** Returns what `remove` would delete with `deleteFiles`, and what would stay. */
+  async planRemoval(id: string): Promise<RemovalPlan> {
+    const { planRemoval } = await import('./removal.ts');
+    return await planRemoval(await this.#leaving(id));
+  }
+
+  async remove(id: string, { deleteFiles = false, planId }: LocalRemoveOptions = {}): Promise<void> {
     this.#scope.signal.throwIfAborted();
+    if (deleteFiles && planId !== undefined) {
+      const { requirePlan } = await import('./removal.ts');
+      await requirePlan(await this.#leaving(id), planId);
+    }
     const { entries, twins } = this.#peer.paths;
     const entry = entries.get(id);
     if (!entry) {
@@ -243,8 +259,7 @@ export class LocalPeer implements PeerControl {
     }
     await this.awaited.remove(id);
     for (const sha1 of entry.twinSha1s) await twins.remove(sha1, entry);
-    // The present version comes before its update, so that a switch under way is removed with it.
-    for (const sha1 of rowsOf(entry, this.#statuses).reverse()) await this.#remove(sha1, deleteFiles);
+    for (const sha1 of rowsToRemove(entry, this.#statuses)) await this.#remove(sha1, deleteFiles);
   }
 
   async stopFollowing(id: string): Promise<void> {
@@ -410,6 +425,18 @@ export class LocalPeer implements PeerControl {
       throw new PeerError('BAD_REQUEST', message);
     }
     await this.#peer.paths.resume(sha1, options);
+  }
+
+  /** Returns the rows that `remove` removes. */
+  async #leaving(id: string): Promise<Leaving> {
+    const peer = this.#peer;
+    const entry = peer.paths.entries.get(id);
+    if (entry) return { peer, web: this.#web, sha1s: rowsToRemove(entry, this.#statuses) };
+    const sha1 = this.#webStatus(id) ? this.#sha1Of(id) : (await this.#shown(id)).sha1;
+    // Any version of a followed path stands for all that are downloaded there.
+    const followed = peer.paths.statusOf(sha1) && peer.paths.entries.withSha1(sha1)?.contents;
+    const versions = followed?.filter(({ sharedPath }) => sharedPath === undefined) ?? [];
+    return { peer, web: this.#web, sha1s: [sha1, ...versions.map((each) => each.sha1)] };
   }
 
   async #remove(sha1: string, deletesFiles: boolean): Promise<void> {

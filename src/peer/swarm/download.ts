@@ -1,5 +1,4 @@
 import { bytesIn, contentBytes } from '../../bittorrent/content-layout.ts';
-import type { ContentFile } from '../../bittorrent/files/file-table.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { Emitter } from '../../runtime/emitter.ts';

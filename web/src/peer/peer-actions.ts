@@ -41,7 +41,7 @@ export async function recheck(sha1: string): Promise<void> {
 }
 
 /** Removes a content. @param planId also deletes the files of this plan @throws {ApiFailure} */
-export async function remove(sha1: string, planId: string | undefined): Promise<void> {
+export async function remove(sha1: string, planId?: string): Promise<void> {
   const query = planId === undefined ? 'deleteFiles=false' : `deleteFiles=true&planId=${planId}`;
   await send('DELETE', `${CONTENTS}/${sha1}?${query}`);
 }

@@ -40,7 +40,9 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
   const [pausing, setPausing] = useState<'begun' | 'done'>();
   const ids = [...new Set(contents.map(({ id }) => id))];
   const loadPlans = (signal?: AbortSignal) =>
-    Promise.all(ids.map((id) => getJson<DeletableFilesView>(`/api/v1/contents/${id}/deletable?limit=${limit}`, signal)));
+    Promise.all(
+      ids.map((id) => getJson<DeletableFilesView>(`/api/v1/contents/${id}/deletable?limit=${limit}`, signal)),
+    );
   const { data: plans = [], error, busy, cancel } = useResource(`${ids} ${limit} ${round}`, loadPlans);
   const total = plans.reduce((sum, each) => sum + each.total, 0);
   const bytes = plans.reduce((sum, each) => sum + each.bytes, 0);

@@ -22,7 +22,7 @@ export async function cancelShare(id: number, isCorrection = false): Promise<voi
 /** @param shareIds the rows to remove once it is no longer public */
 export async function stopSharing(sha1: string, shareIds: readonly number[]): Promise<void> {
   try {
-    await remove(sha1, false);
+    await remove(sha1);
   } catch (error) {
     return toastError(error);
   }

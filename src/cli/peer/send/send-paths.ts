@@ -13,6 +13,7 @@ import { shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { keyHints, sendingKey } from '../sending-key.ts';
+import { pauseEarlierOffers } from '../share/earlier-offers.ts';
 import { includedIn } from '../share/included-paths.ts';
 import { lookFirst } from '../share/look-first.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
@@ -98,7 +99,7 @@ async function sendAll(
 
 async function send(
   path: string,
-  { peer, port, view, signal, keepOthers, leaveOutChanging, to }: SourcePeer,
+  { isOwn, peer, port, view, signal, keepOthers, leaveOutChanging, to }: SourcePeer,
   options: SendOptions,
   local: Pick<LocalSendOptions, 'confirmations'> & TryOptions,
   leftOut: LeftOutFiles,
@@ -121,6 +122,7 @@ async function send(
   const content = await peer.send(path, to, choices).finally(row.end);
   const { id, sha1, name, size } = content;
   leftOut.tell(path, content);
+  if (isOwn) await pauseEarlierOffers({ path, isSent: true, leftOut: content.leftOut }, options, view);
   const line = `Sending ${shownPath(path)} (${formatBytes(size)}) to ${to.join(', ')}`;
   view.say([line], { event: 'sending', id, sha1, name, size, path, port });
   return content;

@@ -36,6 +36,7 @@ import { sendingKey } from '../sending-key.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { saveStandardInput } from '../standard-input.ts';
 import type { TransferView } from '../view/transfer-view.ts';
+import { pauseEarlierOffers } from './earlier-offers.ts';
 import { includedIn } from './included-paths.ts';
 import { lookFirst } from './look-first.ts';
 import type { ShareOptions } from './share-options.ts';
@@ -214,6 +215,7 @@ async function hash(
   const shared = path === piped && !isOwn ? peer.upload(path, request) : peer.share(path, request);
   const content = await shared.finally(row.end);
   leftOut.tell(path, content);
+  if (isOwn) await pauseEarlierOffers({ path, isSent: false, leftOut: content.leftOut }, options, view);
   const { trackers } = parseMagnet(content.magnet);
   if (!isOwn && options.announce?.some((url) => !trackers.includes(url))) {
     view.warn(

@@ -44,6 +44,7 @@ test('a share of 0.8.0 with a private file is held, and a watched one continues 
   const upgraded = await peers.peer('ann', ...key);
   await serves('site', 1_000);
   await serves('plain', 1_000);
+  assert.match((await peers.control('ann', 'list').ended()).stdout, /not shared from .*site: \.ssh; /);
   await peers.control('ann', 'resume', '--all').ended();
   const { app, 'ann-in': inbox } = await listed();
   assert.deepEqual([app.state, inbox.state], ['paused', 'paused']);

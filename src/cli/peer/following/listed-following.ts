@@ -1,8 +1,8 @@
 // What `list` says about watched and followed paths.
 
 import { endsTheWait, hasFailed, pathOf } from '../../../peer/control/completion.ts';
-import { firstPaths } from '../../../peer/control/left-out.ts';
-import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
+import { firstPaths, groupLeftOut, isMissing } from '../../../peer/control/left-out.ts';
+import type { ContentStatus, LeftOut, PeerControl } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { followerCount } from './follower-lines.ts';
@@ -14,7 +14,7 @@ export function followingState({ following }: ContentStatus): string | undefined
   return following.role === 'watch' ? 'watching' : 'following';
 }
 
-/** Returns the lines below the table: problems, kept edits, busy files, and how many followers are up to date. */
+/** Returns the lines below the table: problems, kept edits, busy and private files, and how many followers are up to date. */
 export async function followingLines(peer: PeerControl, contents: readonly ContentStatus[]): Promise<string[]> {
   const lines: string[] = [];
   for (const content of contents) {
@@ -24,10 +24,18 @@ export async function followingLines(peer: PeerControl, contents: readonly Conte
     // `list` itself advises on a download that needs the user.
     if (problem && !(hasFailed(content) && endsTheWait(following))) lines.push(problem.message);
     for (const file of kept) lines.push(keptNews(file).line);
-    lines.push(...busyLines(content));
+    lines.push(...busyLines(content), ...keptBackLines(content));
     if (role === 'watch') lines.push(followerCount(shownPath(pathOf(content)), await peer.followers(sha1), version));
   }
   return lines;
+}
+
+/** A secret or a received file may appear in a watched folder long after its command has ended. */
+function keptBackLines(content: ContentStatus): string[] {
+  const keptBack = (content.following!.leftOut as LeftOut[]).filter((each) => !isMissing(each));
+  return groupLeftOut(keptBack).map(
+    ({ paths, count, why }) => `not shared from ${shownPath(pathOf(content))}: ${firstPaths(paths, count)}; ${why}`,
+  );
 }
 
 /** Returns the line that names the busy files of a watched path, if it has any. */

@@ -90,7 +90,6 @@ test('a user can sort and select downloads, and delete them with their files', {
     const dialog = page.getByRole('dialog');
     await dialog.getByRole('checkbox', { name: 'Also delete 2 files that this peer created' }).check();
     await assertAccessibleIn(page, VIEWS);
-    await dialog.getByText('Files to delete').click();
     await dialog.getByText('part 10').waitFor();
     await dialog.getByRole('button', { name: 'Remove and delete' }).click();
     await waitFor('one to be left', async () => (await shown()).join() === 'small');

@@ -22,11 +22,11 @@ async function doubleClick(page: Page, name: string): Promise<void> {
 }
 
 /** Holds back the page's requests about a content. Returns a function that counts those that the page still waits for. */
-async function holdRequests(page: Page, sha1: string): Promise<() => number> {
+async function holdRequests(page: Page, id: string): Promise<() => number> {
   // Otherwise the page's time limit would end them too.
   await page.evaluate('void (AbortSignal.timeout = () => new AbortController().signal)');
   const held: Request[] = [];
-  await page.route(`**/api/v1/contents/${sha1}/*`, (route) => void held.push(route.request()));
+  await page.route(`**/api/v1/contents/${id}/*`, (route) => void held.push(route.request()));
   return () => held.filter((request) => request.failure() === null).length;
 }
 
@@ -79,14 +79,14 @@ describe('while a reply of the peer takes a moment', { skip: browserMissing }, (
         await page.getByRole('dialog').getByText(name, { exact: true }).waitFor();
       };
       const files = page.getByRole('checkbox', { name: 'Also delete 1 file' });
-      const json = { files: [{ path: 'one', size: 1_000 }], total: 1, bytes: 1_000 };
-      await page.route('**/deletable', (route) => route.fulfill({ json }), { times: 1 });
+      const json = { files: [{ path: 'one', size: 1_000, kind: 'file' }], total: 1, bytes: 1_000 };
+      await page.route('**/deletable?*', (route) => route.fulfill({ json }), { times: 1 });
       await ask('one');
       await files.waitFor();
       await page.getByRole('button', { name: 'Cancel' }).click();
       await page.getByRole('button', { name: 'Clear selection' }).click();
       // No reply.
-      await page.route('**/deletable', () => {});
+      await page.route('**/deletable?*', () => {});
       await ask('two');
       assert.equal(await files.count(), 0);
     });
@@ -94,9 +94,9 @@ describe('while a reply of the peer takes a moment', { skip: browserMissing }, (
 
   test('a page that removes a content stops asking about it', async (t) => {
     const peer = await TestPeerApi.start(t);
-    const { sha1 } = (await peer.peer.paths.share(await peer.write('one', 1_000))).content;
+    const { id, sha1 } = await peer.control.share(await peer.write('one', 1_000));
     await browser.visit(`http://127.0.0.1:${peer.api.port}/`, {}, async (page) => {
-      const pending = await holdRequests(page, sha1);
+      const pending = await holdRequests(page, id);
       await page.getByRole('checkbox', { name: 'Select one' }).click();
       await page.getByRole('button', { name: 'Remove' }).click();
       await waitFor('the request for its files', () => pending() > 0);

@@ -125,7 +125,7 @@ test('a file with credentials is saved beside one in its way, stays private, and
     await assertAccessibleIn(page, VIEWS);
 
     await button(page, 'Remove').click();
-    await page.getByLabel('Also delete what this peer has downloaded').check();
+    await page.getByLabel('Also delete 1 file that this peer created').check();
     await button(page, 'Remove and delete').click();
     await page.getByText('Nothing here yet').waitFor();
   });

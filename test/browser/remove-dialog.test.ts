@@ -10,7 +10,9 @@ const listed = (page: Page, name: string) => page.getByRole('region', { name }).
 
 function filesIn(folder: string): string[] {
   const all = readdirSync(folder, { recursive: true, withFileTypes: true });
-  return all.filter((each) => each.isFile()).map(({ parentPath, name }) => `${parentPath}/${name}`.slice(folder.length + 1));
+  return all
+    .filter((each) => each.isFile())
+    .map(({ parentPath, name }) => `${parentPath}/${name}`.slice(folder.length + 1));
 }
 
 /** Two peers. `get` downloads the seeder's folder `lesson`, as an update. */
@@ -18,7 +20,8 @@ async function twoPeers(t: TestContext, uploadRate?: number) {
   const seeder = await TestPeerApi.start(t, uploadRate ? { uploadRate } : {});
   const peer = await TestPeerApi.start(t);
   const peers = [{ host: '127.0.0.1', port: seeder.peer.port }];
-  const get = async () => await peer.control.get((await seeder.control.share(seeder.path('lesson'))).sha1, { peers, update: true });
+  const get = async () =>
+    await peer.control.get((await seeder.control.share(seeder.path('lesson'))).sha1, { peers, update: true });
   return { seeder, peer, get };
 }
 

@@ -87,18 +87,19 @@ test('the plan has parts under their own names, and no file that has not begun',
   assert.deepEqual(await removeAsPlanned(pupil, id), { kinds: ['part'], left: [] });
 });
 
-test('edited and added files stay, also in the folders of replaced files', async (t) => {
+test('edited, added and shared files stay, also in the folders of replaced files', async (t) => {
   const room = new Room(t);
   const [teacher, pupil] = await Promise.all([room.machine('teacher', KEY), room.machine('pupil', KEY)]);
-  for (const text of ['one', 'two', 'three']) {
+  for (const text of ['one', 'two', 'three', 'four']) {
     for (const name of ['a', 'b', 'deep/c']) await room.write(`exam/${name}`, text);
     const { id } = await teacher.control.send(room.path('exam'), ['pupil'], { keepEdits: true });
     await waitFor('the pupil', async () => (await teacher.control.status(id)).delivery?.done === 1);
   }
   const [item] = pupil.control.contents;
   const folder = dirname(pathOf(item));
-  const replaced = readdirSync(folder).filter((name) => name.includes('(replaced'));
+  const [shared, ...replaced] = readdirSync(folder).filter((name) => name.includes('(replaced'));
   assert.equal(replaced.length, 2);
+  await pupil.control.share(join(folder, shared, 'deep/c'));
   const mine = ['exam', ...replaced].flatMap((top) => [`${top}/a`, `${top}/notes`]);
   for (const path of mine) writeFileSync(join(folder, path), 'mine');
   // This edit keeps the size and the time.
@@ -109,7 +110,10 @@ test('edited and added files stay, also in the folders of replaced files', async
 
   const { kinds, left } = await removeAsPlanned(pupil.control, item.id);
   assert.deepEqual(kinds, ['file', 'replaced', 'work']);
-  assert.deepEqual(left, [...mine, `${replaced[0]}/b`].sort());
+  assert.deepEqual(
+    left,
+    [...mine, `${replaced[0]}/b`, ...['a', 'b', 'deep/c'].map((name) => `${shared}/${name}`)].sort(),
+  );
 });
 
 test('a file that changes after the plan stops the removal, and one that appears stays', async (t) => {

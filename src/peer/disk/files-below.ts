@@ -16,3 +16,8 @@ export function* filesBelow(path: string): Generator<FileOnDisk> {
   const names = stats?.isDirectory() ? orNothing(() => readdirSync(path)) : undefined;
   for (const name of names?.sort() ?? []) yield* filesBelow(join(path, name));
 }
+
+/** Returns what any write to a file changes. No program can keep the time of its last change. */
+export function stampOf({ stats }: FileOnDisk): string {
+  return `${stats.size} ${stats.mtimeNs} ${stats.ctimeNs}`;
+}

@@ -226,13 +226,13 @@ export class VersionedPath {
     await (resumed ? stage.release('nothing') : this.#unlock(stage, 'nothing'));
   }
 
-  /** Deletes the previous version, and all versions of `--atomic`, unless another content has the path. */
+  /** Deletes the earlier versions, also those of `--atomic` and the replaced files, unless another content has the path. */
   async deleteVersions(): Promise<void> {
     const { storage } = this.#parts.manager;
     const isInUse = this.#state.name !== 'idle' || (await storage.recordAt(this.place)) !== undefined;
     if (isInUse || !(await this.#hasHiddenFolder())) return;
     const stage = await storage.stage(this.place, async () => {});
-    await stage.release('all');
+    await storage.deleteReplaced(this.place).finally(() => stage.release('all'));
   }
 
   /** Waits for a switch under way. Staged files stay for the next run. */

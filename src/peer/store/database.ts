@@ -233,7 +233,11 @@ export class PeerDatabase {
    */
   sharedWithin(sha1: string, except: readonly string[]): string[][] {
     const { folder, name } = this.#row(sha1);
-    if (folder === null || name === null) return [];
+    return folder === null || name === null ? [] : this.sharedBelow(folder, name, except);
+  }
+
+  /** The same for any name in a folder. */
+  sharedBelow(folder: string, name: string, except: readonly string[] = []): string[][] {
     const sql = `SELECT sha1, folder, name FROM SAVED JOIN CONTENT USING (sha1)
       WHERE shared & ${SHARED_BITS.source} AND (folder = ? AND name = ? OR instr(folder || ?, ?) = 1)`;
     const rows = this.#sql.all<{ sha1: string; folder: string; name: string }>(

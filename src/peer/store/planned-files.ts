@@ -1,4 +1,4 @@
-import { type FileOnDisk, filesBelow } from '../disk/files-below.ts';
+import { type FileOnDisk, filesBelow, stampOf } from '../disk/files-below.ts';
 import type { DeletedKind, PlannedFile } from './storage-messages.ts';
 
 /** The unit of `Stats.blocks`. */
@@ -31,7 +31,7 @@ export class PlannedFiles {
       const used = stats.blocks * BLOCK_BYTES;
       const isSparse = (kind === 'part' || kind === 'work') && used < stats.size;
       const size = this.#counted.has(identity) ? 0 : Number(isSparse ? used : stats.size);
-      this.#byPath.set(path, { path, size, kind, stamp: `${stats.size} ${stats.mtimeNs} ${stats.ctimeNs}` });
+      this.#byPath.set(path, { path, size, kind, stamp: stampOf({ path, stats }) });
       this.#counted.add(identity);
     }
   }

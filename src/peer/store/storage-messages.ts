@@ -74,6 +74,7 @@ export interface WritingCalls extends EntryCalls {
   close(sha1: string): void;
   /** The paths are full ones. */
   planRemoval(removal: Removal): PlannedRemoval;
+  deleteReplaced(place: Place): void;
   remove(sha1: string, deletesFiles: boolean): void;
   chunkPage(sha1: string, limit: number, after?: number): ChunkPage;
   /** These are for updates; see `OpenContents` and `../stage/records.ts`. */

@@ -226,6 +226,11 @@ export class Storage implements ContentCalls {
     await this.#writing.call('remove', sha1, deletesFiles);
   }
 
+  /** Deletes the files of `planRemoval` that are in folders such as `exam (replaced 2026-03-31)`. */
+  async deleteReplaced(place: Place): Promise<void> {
+    await this.#writing.call('deleteReplaced', place);
+  }
+
   async recordAt(place: Place): Promise<PlacedRecord | undefined> {
     return await this.#writing.call('recordAt', place);
   }

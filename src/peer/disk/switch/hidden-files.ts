@@ -6,7 +6,6 @@ import { look } from '../work-folders/entries.ts';
 import { isPeersEntry, knownEntries, type Marks } from '../work-folders/hidden-tree.ts';
 import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../work-folders/place.ts';
 import { asBytes } from '../work-folders/raw-names.ts';
-import { ReplacedFolders } from '../work-folders/replaced-folders.ts';
 import { VersionFolders } from '../work-folders/version-folders.ts';
 import { WorkDisks } from '../work-folders/work-disks.ts';
 import { phaseOf, previousMarks } from './work-folder.ts';
@@ -14,9 +13,8 @@ import { phaseOf, previousMarks } from './work-folder.ts';
 export interface HiddenFiles {
   /** Of an unfinished update. `WorkFolder.dropStaged` deletes them. */
   readonly staged: FileOnDisk[];
-  /** `WorkFolder.dropVersions` deletes these three. The first has the previous version, and all those of `--atomic`. */
+  /** `WorkFolder.dropVersions` deletes these two. The first has the previous version, and all those of `--atomic`. */
   readonly versions: FileOnDisk[];
-  readonly replaced: FileOnDisk[];
   readonly records: FileOnDisk[];
   /** All folders that have any of these, or files of the user. */
   readonly folders: string[];
@@ -26,14 +24,12 @@ export function hiddenFilesOf(place: Place): HiddenFiles {
   const { beside, inside } = workFoldersOf(place);
   const disks = look(beside) || look(inside) ? new WorkDisks(place) : undefined;
   const main = disks?.main ?? beside;
-  const replaced = new ReplacedFolders(place, main);
   const atomic = join(place.folder, hiddenName(place, 'versions'));
   const found: HiddenFiles = {
     staged: [],
     versions: [],
-    replaced: [],
     records: [],
-    folders: [...replaced.paths, atomic],
+    folders: [atomic],
   };
   // Nothing is deleted before an interrupted switch is finished.
   if (phaseOf(main)) return found;
@@ -53,7 +49,7 @@ export function hiddenFilesOf(place: Place): HiddenFiles {
     for (const file of peersFiles(versions.folderOf(number), versions.marksOf(number) ?? [])) found.versions.push(file);
     found.records.push(...filesBelow(versions.marksFile(number)));
   }
-  return { ...found, replaced: replaced.unchanged() };
+  return found;
 }
 
 /** Yields the files that `dissolveTree` deletes. */

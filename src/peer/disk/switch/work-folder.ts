@@ -198,12 +198,12 @@ export class WorkFolder {
   }
 
   /**
-   * Deletes the previous version, all versions of `--atomic`, and the replaced files. What the user has written in a
-   * hidden folder returns. `hiddenFilesOf` lists what this deletes.
+   * Deletes the previous version, and all versions of `--atomic`. What the user has written there returns.
+   * `hiddenFilesOf` lists what this deletes.
    */
   dropVersions(): void {
     const marks = previousMarks(this.path);
-    this.#replaced.delete();
+    this.#replaced.forget();
     for (const work of this.disks.all) this.#dissolve(join(work, 'previous'), marks);
     this.versions.remove(this.#kept);
     removeFile(this.withheldList);

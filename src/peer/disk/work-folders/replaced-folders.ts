@@ -1,15 +1,16 @@
 import { readdirSync, readFileSync, rmdirSync, unlinkSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
+import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
-import { type FileOnDisk, filesBelow } from '../files-below.ts';
+import { type FileOnDisk, filesBelow, stampOf } from '../files-below.ts';
 import { orNothing } from '../system-errors.ts';
-import { look, markOf, whileWritable } from './entries.ts';
+import { markOf, whileWritable } from './entries.ts';
 import type { Marks } from './hidden-tree.ts';
 import type { Place } from './place.ts';
 
 /** What an update adds to the name of the folder with the files that it has replaced. */
-export const REPLACED_ENDING = / \(replaced \d{4}-\d\d-\d\d(?:, \d+)?\)/;
+const REPLACED_ENDING = / \(replaced \d{4}-\d\d-\d\d(?:, \d+)?\)/g;
 
 /** `stampOf` by the path in the download folder. */
 type Stamps = Record<string, string>;
@@ -34,7 +35,7 @@ export class ReplacedFolders {
   get paths(): string[] {
     const parent = dirname(this.#work);
     const isOurs = (name: string): boolean => {
-      const ending = name.match(new RegExp(REPLACED_ENDING, 'g'))?.at(-1);
+      const ending = name.match(REPLACED_ENDING)?.at(-1);
       return (
         ending !== undefined && [true, false].some((isFile) => withEnding(this.#place.savedAs, ending, isFile) === name)
       );
@@ -43,12 +44,11 @@ export class ReplacedFolders {
     return names.filter(isOurs).map((name) => join(parent, name));
   }
 
-  /** Returns the files that nobody has changed or added. */
-  unchanged(): FileOnDisk[] {
+  /** Returns the files that nobody has changed or added. @param isShared tells which of `paths` stay whole */
+  unchanged(isShared: (path: string) => boolean): FileOnDisk[] {
     const stamps = this.#read();
-    return this.paths
-      .flatMap((path) => [...filesBelow(path)])
-      .filter((file) => stamps[this.#keyOf(file)] === stampOf(file));
+    const files = this.paths.filter((path) => !isShared(path)).flatMap((path) => [...filesBelow(path)]);
+    return files.filter((file) => stamps[this.#keyOf(file)] === stampOf(file));
   }
 
   /**
@@ -67,10 +67,10 @@ export class ReplacedFolders {
     if (Object.keys(stamps).length > 0) replaceFileSync(this.#list, JSON.stringify(stamps));
   }
 
-  /** Deletes the `unchanged` files, the folders that this empties, and the list. */
-  delete(): void {
+  /** Deletes files from `unchanged`, and the folders that this empties. */
+  delete(files: readonly FileOnDisk[]): void {
     const parents = new Set<string>();
-    for (const { path } of this.unchanged()) {
+    for (const { path } of files) {
       whileWritable(dirname(path), () => unlinkSync(path));
       for (let folder = dirname(path); folder !== dirname(this.#work); folder = dirname(folder)) parents.add(folder);
     }
@@ -78,7 +78,11 @@ export class ReplacedFolders {
     for (const folder of [...parents].sort((a, b) => b.length - a.length)) {
       orNothing(() => whileWritable(dirname(folder), () => rmdirSync(folder)));
     }
-    if (look(this.#list)) unlinkSync(this.#list);
+  }
+
+  /** Deletes the list, so that all files that are left count as the user's. */
+  forget(): void {
+    removeFile(this.#list);
   }
 
   #read(): Stamps {
@@ -88,9 +92,4 @@ export class ReplacedFolders {
   #keyOf({ path }: FileOnDisk): string {
     return relative(this.#place.folder, path).replaceAll(sep, '/');
   }
-}
-
-/** No program can write to a file and keep the time of its last change. */
-function stampOf({ stats }: FileOnDisk): string {
-  return `${stats.size} ${stats.mtimeNs} ${stats.ctimeNs}`;
 }

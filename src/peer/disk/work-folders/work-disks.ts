@@ -31,7 +31,7 @@ const CREATING = 'creating';
  * Returns the main work folder of a place. It lies beside the live folder if files can be renamed from there, and else
  * inside.
  */
-function mainWorkFolder(place: Place): string {
+export function mainWorkFolder(place: Place): string {
   const { beside, inside } = workFoldersOf(place);
   const top = pathOfPlace(place);
   if (look(beside) || !look(top)?.isDirectory()) return beside;

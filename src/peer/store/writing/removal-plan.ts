@@ -1,11 +1,13 @@
 // What removing an item with its files deletes, and what stays. Each part comes from the code that deletes it.
 
 import { realpathSync } from 'node:fs';
-import { join, relative } from 'node:path';
-import { filesBelow } from '../../disk/files-below.ts';
+import { basename, dirname, join, relative } from 'node:path';
+import { type FileOnDisk, filesBelow } from '../../disk/files-below.ts';
 import { hiddenFilesOf } from '../../disk/switch/hidden-files.ts';
 import { orNothing } from '../../disk/system-errors.ts';
-import { pathOfPlace } from '../../disk/work-folders/place.ts';
+import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
+import { ReplacedFolders } from '../../disk/work-folders/replaced-folders.ts';
+import { mainWorkFolder } from '../../disk/work-folders/work-disks.ts';
 import type { PeerDatabase } from '../database.ts';
 import { PlannedFiles } from '../planned-files.ts';
 import type { PlannedRemoval, Removal } from '../storage-messages.ts';
@@ -27,18 +29,29 @@ export async function planRemoval(
     for (const [path, kind] of deletable) planned.addPath(kind, join(place.folder, relative(real, path)));
   }
   const hidden = hiddenFilesOf(place);
+  const replaced = new ReplacedFolders(place, mainWorkFolder(place));
   // If the user has shared the last content of the place, its versions are the user's.
   const isOriginal = (sha1: string): boolean => database.sharedAs(sha1) === 'originals';
   const endsVersions = there.every((sha1) => sha1s.includes(sha1)) && !there.every(isOriginal);
   if (endsVersions) {
-    planned.add('replaced', hidden.replaced);
+    planned.add('replaced', deletableIn(replaced, database));
     planned.add('version', hidden.versions);
     planned.add('work', hidden.records);
   }
   if (endsVersions || endsUpdate) planned.add('work', hidden.staged);
   const deleted = planned.all;
   // A shared folder may have millions of files, and all of them stay.
-  const tops = deleted.length > 0 ? [pathOfPlace(place), ...hidden.folders] : [];
+  const tops = deleted.length > 0 ? [pathOfPlace(place), ...replaced.paths, ...hidden.folders] : [];
   const present = new Set(tops.values().flatMap((top) => filesBelow(top).map(({ path }) => path)));
   return { deleted, kept: [...present].filter((path) => !planned.has(path)) };
+}
+
+/** Deletes the files of the kind `replaced`. @throws the system's error */
+export function deleteReplaced(database: PeerDatabase, place: Place): void {
+  const replaced = new ReplacedFolders(place, mainWorkFolder(place));
+  replaced.delete(deletableIn(replaced, database));
+}
+
+function deletableIn(replaced: ReplacedFolders, database: PeerDatabase): FileOnDisk[] {
+  return replaced.unchanged((path) => database.sharedBelow(dirname(path), basename(path)).length > 0);
 }

@@ -81,6 +81,10 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
         const { planRemoval } = await import('./removal-plan.ts');
         return await planRemoval(database, removal, loaded);
       }),
+    async deleteReplaced(place) {
+      const { deleteReplaced } = await import('./removal-plan.ts');
+      deleteReplaced(database, place);
+    },
     remove: (sha1, deletesFiles) => withContents((loaded) => loaded.remove(sha1, deletesFiles)),
     chunkPage: (sha1, limit, after) => database.chunkPage(sha1, limit, after),
     recordAt: (place) => recordAt(database, place),

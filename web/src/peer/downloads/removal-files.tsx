@@ -41,8 +41,9 @@ export function RemovalFiles({ plans, onMore }: RemovalFilesProps) {
       {keptTotal > 0 && (
         <details open>
           <summary>
-            {formatPlural(keptTotal, 'file')} {keptTotal === 1 ? 'stays' : 'stay'}: edited, added or shared by you
+            {formatPlural(keptTotal, 'file')} {keptTotal === 1 ? 'stays' : 'stay'} on the disk
           </summary>
+          <p class="soft">Files that you may have edited, added or shared are never deleted.</p>
           <FileList label="Files that stay" groups={kept} onMore={onMore} />
         </details>
       )}

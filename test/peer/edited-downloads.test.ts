@@ -1,6 +1,7 @@
 // However a finished download is asked for again, the user's edits stay until `--overwrite`.
 
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { readFileSync, rmSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
@@ -48,10 +49,15 @@ async function openCourse(t: TestContext) {
   return { stage, run, startPeer, get, command };
 }
 
+/** Node needs gigabytes to describe the difference between two long buffers. */
+function digestOf(path: string): string {
+  return hash('sha1', readFileSync(path));
+}
+
 /** Makes all edits. @returns a check that they are still there */
 function edit(copy: string): () => void {
   for (const [name, change] of Object.entries(EDITS)) change(join(copy, name));
-  const read = () => EDITED.map((name) => readFileSync(join(copy, name)));
+  const read = () => EDITED.map((name) => digestOf(join(copy, name)));
   const edited = read();
   return () => assert.deepEqual(read(), edited);
 }
@@ -73,10 +79,10 @@ describe('edits in a finished download', { concurrency: 2 }, () => {
     assertRefused(await get('--no-seed', '--files', 'zeros'), ['zeros']);
     assertKept();
 
-    const mine = readFileSync(stage.path('out/course/same-size'));
+    const mine = digestOf(stage.path('out/course/same-size'));
     assert.equal((await get('--no-seed', '--files', 'zeros', '--overwrite')).code, 0);
     await stage.assertSame('course/zeros', 'out/course/zeros');
-    assert.deepEqual(readFileSync(stage.path('out/course/same-size')), mine);
+    assert.deepEqual(digestOf(stage.path('out/course/same-size')), mine);
     assertRefused(await get('--no-seed'), EDITED.slice(0, -1));
     assert.equal((await get('--no-seed', '--overwrite')).code, 0);
     await stage.assertSame('course', 'out/course');
@@ -88,6 +94,7 @@ describe('edits in a finished download', { concurrency: 2 }, () => {
     const first = await startPeer();
     await (await first.peer.get('course')).completed();
     const assertKept = edit(stage.path('out/course'));
+    assertRefused(await get('--background', '--files', 'zeros'), ['zeros']);
     assertRefused(await get('--background'));
     assertRefused(await get('--no-seed'));
     assertRefused(await command('resume', 'course'));
@@ -107,6 +114,25 @@ describe('edits in a finished download', { concurrency: 2 }, () => {
     await stage.assertSame('course', 'out/course');
   });
 
+  for (const isStopped of [false, true]) {
+    test(`stay if the peer overwrites another file of a ${isStopped ? 'stopped' : 'seeding'} download`, async (t) => {
+      const { stage, startPeer, get } = await openCourse(t);
+      await stage.share(stage.path('course'));
+      const { peer } = await startPeer();
+      await (await peer.get('course')).completed();
+      edit(stage.path('out/course'));
+      const others = EDITED.filter((name) => name !== 'zeros');
+      const read = () => others.map((name) => digestOf(stage.path('out/course', name)));
+      const mine = read();
+      if (isStopped) assertRefused(await get('--no-seed'));
+      const { code, stderr } = await get('--no-seed', '--files', 'zeros', '--overwrite');
+      assert.equal(code, 0, stderr);
+      await stage.assertSame('course/zeros', 'out/course/zeros');
+      assertRefused(await get('--no-seed'), others);
+      assert.deepEqual(read(), mine);
+    });
+  }
+
   test('outlast a re-check and the end of a pause', async (t) => {
     const room = new Room(t);
     const stage = await Stage.open(t, room.network);
@@ -118,7 +144,13 @@ describe('edits in a finished download', { concurrency: 2 }, () => {
     await pupil.content(sha1).recheck();
     await pupil.pause(sha1);
     await pupil.resume(sha1);
+    // A request counts even if it comes during a check.
+    const checking = Promise.withResolvers<void>();
+    pupil.on((event) => event.type === 'state' && event.content.state === 'checking' && checking.resolve());
+    const checked = pupil.content(sha1).recheck();
+    await checking.promise;
     await assert.rejects((await pupil.get(sha1)).completed(), { code: 'PAUSED' });
+    await checked;
     await pupil.content(sha1).recheck();
     await assert.rejects((await pupil.get(sha1)).completed(), { code: 'PAUSED' });
     assertKept();

@@ -85,7 +85,8 @@ describe('The download manager', { concurrency: 4 }, () => {
     const second = await peer(t, { folder: first.folder });
     const repaired = await second.manager.add(options);
     await reached(repaired, 'paused');
-    assert.deepEqual([repaired.content.filesInTheWay, readFileSync(path)], [[path], edited]);
+    assert.deepEqual(repaired.content.filesInTheWay, [path]);
+    assert.ok(readFileSync(path).equals(edited));
     await repaired.content.resume({ overwrite: true });
     await reached(repaired, 'seeding');
     assertFiles(first.folder, content);

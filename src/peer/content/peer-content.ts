@@ -462,13 +462,19 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /**
    * Downloads again what the user has moved, deleted or edited since it was finished. An edit is in the way like any
    * file of the user, unless `overwrite`.
+   * @param isMeant if the user asks only for some files. Nothing happens unless one of these is user-modified
    */
-  async restore(overwrite = false): Promise<void> {
+  async restore(overwrite = false, isMeant?: (index: number) => boolean): Promise<void> {
     const download = this.#download;
     if (!download || download.isShared) return;
+    // Hashing may take hours, and the claim after it takes the request.
+    const isHashing = this.#loop.state.name === 'hashing' && !this.isPausedByHand;
+    if (isHashing && !isMeant) return download.files.askForAll(overwrite);
+    if (this.state === 'checking') await this.#rest();
     await this.verify();
     const isFinished = this.state === 'seeding' || this.#loop.state.name === 'gone';
-    if (!isFinished || this.isPausedByHand || download.userModified.length === 0) return;
+    const isNeeded = download.userModified.some(({ index }) => isMeant?.(index) ?? true);
+    if (!isFinished || this.isPausedByHand || !isNeeded) return;
     download.files.askForAll(overwrite);
     await this.recheck();
     // A complete content forgets its seeders, and nothing else may know these.

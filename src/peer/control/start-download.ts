@@ -7,6 +7,7 @@ import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { ProxyVariables } from '../../net/http/proxy.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
+import { unwantedFiles } from '../base/file-choice.ts';
 import { fileFilter } from '../base/file-filter.ts';
 import { FILE_POLICIES } from '../base/file-policy.ts';
 import { withAdvice, withGuesses } from '../content/missing-name.ts';
@@ -167,15 +168,8 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
         signal,
       )
     : await peer.contents.download(wanted, { folder, peers, choices, start, publisher });
-  if (
-    isKnown &&
-    !update &&
-    isIn(content, request.folder) &&
-    start === 'run' &&
-    !peer.paths.statusOf(content.sha1) &&
-    asksForUserModified(content, files)
-  )
-    await content.restore(request.overwrite);
+  if (isKnown && !update && isIn(content, request.folder) && start === 'run' && !peer.paths.statusOf(content.sha1))
+    await askAgain(content, request);
   const warnings = [...warningsOf(found), ...unusedUrlWarnings(found, content), ...(update?.warnings ?? [])];
   for (const { path, keptAs } of peer.paths.takeUnreported()) {
     warnings.push(`an interrupted update is finished now, and has kept your ${path} as ${keptAs}`);
@@ -300,12 +294,14 @@ async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<vo
   });
 }
 
-/** With patterns, the user may ask only for other files than those that were moved away. */
-function asksForUserModified({ download }: PeerContent, patterns: readonly string[] | undefined): boolean {
-  if (!patterns || !download) return true;
-  const matches = fileFilter(patterns);
-  const { files } = download.info;
-  return download.userModified.some(({ index }) => matches(files.at(index), index, files));
+/** Asks a listed download for the selected files that the user has moved, deleted or edited. */
+async function askAgain(content: PeerContent, { files, overwrite }: Request): Promise<void> {
+  const { download } = content;
+  if (!files || !download) return await content.restore(overwrite);
+  const others = unwantedFiles(download.info, fileFilter(files));
+  // Overwriting applies to all chosen files, and the user has named only these.
+  if (overwrite && !download.isShared) await content.choose(others);
+  await content.restore(overwrite, (index) => !others.has(index));
 }
 
 function folderOf({ folder, downloads }: Request): string {

@@ -96,3 +96,10 @@ test('--exclude adds to the patterns of a configuration file', async (t) => {
   );
   assert.deepEqual([files.map(({ path }) => path), stderr], [['questions.txt'], '']);
 });
+
+test('a secret that the arguments of share name gets a warning, because a pattern of the shell may have named it', async (t) => {
+  const { stage, dryRun } = await stageWithExam(t);
+  const { code, stderr } = await dryRun('share', stage.path('exam/src/.env'));
+  assert.equal(code, 0);
+  assert.match(stderr, /\.env looks like a secret/);
+});

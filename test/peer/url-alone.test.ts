@@ -64,9 +64,9 @@ describe('get URL', { concurrency: 2 }, () => {
   test('does not continue HTTPS as HTTP, not even with a digest', async (t) => {
     const { get } = await openStage(t);
     const [secure, plain] = [await TestSite.start(t, { isSecure: true }), await TestSite.start(t)];
-    secure.answer = (_request, response) => response.writeHead(302, { location: plain.url(SECRET) }).end();
+    secure.answer = (_request, response) => response.writeHead(302, { location: plain.url(`mirror?${SECRET}`) }).end();
     for (const digest of [[], ['--sha256', plain.sha256]]) {
-      assertFails(await get([secure.url(), ...digest]).ended(), /from HTTPS to HTTP.*get the file from http:/);
+      assertFails(await get([secure.url(), ...digest]).ended(), /from HTTPS to HTTP.*get http:.*\/mirror itself/);
     }
     assert.equal(plain.connections, 0);
   });

@@ -31,8 +31,7 @@ export function cannotFetch(url: URL, cause: unknown, advice = ''): unknown {
 }
 
 function adviceFor({ status, cause }: WebError): string | undefined {
-  // The path of the redirect may have a secret.
-  if (cause instanceof DowngradeError) return `; if you accept that, get the file from ${cause.to.origin} itself`;
+  if (cause instanceof DowngradeError) return `; if you accept that, get ${shownUrl(cause.to)} itself`;
   if (status === 401 || status === 403) return '; check the URL, and give valid credentials with --header';
   if (status === 511) return '; log in to this network with a browser';
   if (status === 407) return '; check the user name and the password in the proxy variable';

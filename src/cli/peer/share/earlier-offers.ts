@@ -4,7 +4,7 @@
 import { findPeer } from '../../../api/peer/client/find-peer.ts';
 import { pathOf } from '../../../peer/control/completion.ts';
 import { firstPaths } from '../../../peer/control/left-out.ts';
-import type { ContentStatus, LeftOut } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus, LeftOut, PeerControl } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { dataOfPeer, type WhichPeer } from '../running/peer-data.ts';
 import type { TransferView } from '../view/transfer-view.ts';
@@ -20,8 +20,9 @@ interface Version {
 export async function pauseEarlierOffers(version: Version, which: WhichPeer, view: TransferView): Promise<void> {
   const excluded = version.leftOut.flatMap(({ path, reason }) => (reason === 'excluded' ? path : []));
   if (excluded.length === 0) return;
+  let peer: PeerControl | undefined;
   try {
-    await using peer = (await findPeer(await dataOfPeer(which)))?.peer;
+    peer = (await findPeer(await dataOfPeer(which)))?.peer;
     if (!peer) return;
     for (const earlier of (await peer.list()).filter((each) => isOfferOf(version, each))) {
       const offered = pathsIn(await peer.files(earlier.sha1));
@@ -33,6 +34,8 @@ export async function pauseEarlierOffers(version: Version, which: WhichPeer, vie
     }
   } catch (error) {
     view.warn(`cannot tell whether your peer still offers the excluded files: ${(error as Error).message}`);
+  } finally {
+    await peer?.close();
   }
 }
 

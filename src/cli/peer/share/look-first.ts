@@ -1,6 +1,9 @@
+import { basename } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import { isSecretName } from '../../../peer/control/left-out.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { printError, shownPath } from '../../terminal/output.ts';
 import { warnOfExclusions } from './exclusion-warnings.ts';
 import { requireIncluded } from './included-paths.ts';
 import { PathScans, type SourceOptions } from './path-scans.ts';
@@ -22,7 +25,10 @@ export async function lookFirst(
   const scope = Scope.root();
   try {
     const isSent = command.name() === 'send';
-    if (!isSent) hintAtSeeding(paths);
+    if (!isSent) {
+      hintAtSeeding(paths);
+      warnOfNamedSecrets(paths);
+    }
     const scans = new PathScans(options, isSent, key, scope);
     await warnOfExclusions(paths, scans);
     if (!options.dryRun) return;
@@ -30,5 +36,12 @@ export async function lookFirst(
     await printPreviews(paths, scans, isSent);
   } finally {
     await scope.close();
+  }
+}
+
+/** `share *` names them too. */
+function warnOfNamedSecrets(paths: readonly string[]): void {
+  for (const path of paths.filter((each) => isSecretName(basename(each)))) {
+    printError(`swarmkeeper: ${shownPath(path)} looks like a secret, and is shared because you named it`);
   }
 }

@@ -156,7 +156,7 @@ for (const accounts of ['shared accounts', 'personal logins']) {
         await tile(page, 'pc-01', /Has it$/).waitFor();
         assert.equal(await page.locator('.room-tile').count(), 2);
         await page.getByRole('link', { name: 'See the answers' }).click();
-        await page.getByText('pc-01: nothing has arrived').waitFor();
+        await page.getByText('pc-01: has handed in nothing').waitFor();
         assert.equal(await savedAnswers(page), 'cleo;');
         if (isShared) await assertAccessibleIn(page, VIEWS);
       });

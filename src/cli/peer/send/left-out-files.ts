@@ -49,7 +49,7 @@ export function requireNoneMissing(byFolder: ReadonlyMap<string, readonly LeftOu
   const missing = [...byFolder.values()].flat().filter(isMissing);
   const paths = missing.map(({ path }) => path);
   const code = missing.every(({ reason }) => reason === 'changed') ? 'CHANGED' : 'INCOMPLETE';
-  const advice = `If you do not need them, add ${exclusionsOf(paths)}; an update then deletes the receivers' earlier copies.`;
+  const advice = `To leave them out on purpose, add ${exclusionsOf(paths)} (a leading / means the top of the folder). An update then deletes the receivers' earlier copies.`;
   throw Object.assign(new CommandError(code, [...lines, advice].join('. ')), { lines: [...lines, advice] });
 }
 

@@ -120,7 +120,7 @@ function keptText({ content, replaced }: MachineDownload): string[] {
 function countLine(machines: readonly MachineRow[]): string {
   const done = machines.filter(({ state }) => state === 'done').length;
   const what = machines.some(({ count }) => count > 1) ? 'everything' : 'it';
-  return `${done} of ${machines.length} ${machines.length === 1 ? 'machine' : 'machines'} ${done === 1 ? 'has' : 'have'} ${what}`;
+  return `${done} of ${machines.length} ${machines.length === 1 ? 'machine' : 'machines'} ${done === 1 || machines.length === 1 ? 'has' : 'have'} ${what}`;
 }
 
 function rowText(row: MachineRow): string {

@@ -33,7 +33,7 @@ export interface ListedAnswer {
 const REPLACED = / \(replaced \d{4}-\d\d-\d\d(?:, \d+)?\)/;
 
 const REASONS: Readonly<Record<Exclude<HandInState, 'done'>, string>> = {
-  none: 'nothing has arrived',
+  none: 'has handed in nothing',
   offered: 'its offer waits for you to accept it',
   incomplete: 'its file has not arrived whole',
   ambiguous: 'several machines have this name',

@@ -25,7 +25,7 @@ test('only a whole file counts as handed in', () => {
   const missing = [
     { name: 'pc-2', reason: 'its file has not arrived whole' },
     { name: 'pc-3', reason: 'its offer waits for you to accept it' },
-    { name: 'pc-4', reason: 'nothing has arrived' },
+    { name: 'pc-4', reason: 'has handed in nothing' },
   ];
   const offers = [{ from: 'pc-3', isPrivate: true, answerTo: 'exam' }];
   const counted = labels({ handOuts: [handOut('exam', 1)], contents, offers });

@@ -2,7 +2,7 @@ import { PeerError } from '../peer-error.ts';
 
 /** Continues a sentence that says what needs a key. */
 export const HOW_TO_MAKE_A_KEY =
-  'run `swarmkeeper keygen --out send.key` once, copy that file to each machine, run `swarmkeeper key send.key` on each, and restart their peers';
+  'run `swarmkeeper keygen --out send.key` once, copy that file to each machine, run `swarmkeeper key send.key` on each, and restart their peers with `swarmkeeper stop` and `swarmkeeper peer --background`';
 
 /** For a program that sends privately, and has neither a key nor a way to confirm codes. */
 export function needsKeyError(): PeerError {

@@ -33,7 +33,8 @@ export const RemoveQuerySchema = z.object({
     description: 'Also delete the files that `getDeletableFiles` lists. All other files always stay',
   }),
   planId: z.string().max(MAX_TEXT).optional().meta({
-    description: 'The `id` from `getDeletableFiles`. If that list has changed, the reply is 409 and nothing is deleted',
+    description:
+      'The `id` from `getDeletableFiles`. If that list has changed, it fails with CHANGED and nothing is deleted',
   }),
 });
 

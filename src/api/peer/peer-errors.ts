@@ -10,7 +10,6 @@ const REFUSED: Readonly<Record<string, number>> = {
   NOT_ALLOWED: 403,
   NOT_FOUND: 404,
   ABORTED: 409,
-  CHANGED: 409,
   NOT_COMPLETE: 409,
   NOT_NOW: 409,
   KEY_CHANGED: 409,

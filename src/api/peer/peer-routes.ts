@@ -136,7 +136,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
         summary: 'Remove a content from the peer; its files stay on disk, unless you ask to delete them',
         params: ContentParamsSchema,
         querystring: RemoveQuerySchema,
-        response: { ...DONE, 400: ErrorSchema, 409: ErrorSchema, 422: ErrorSchema },
+        response: { ...DONE, 400: ErrorSchema, 422: ErrorSchema },
       },
       handler: async ({ params: { sha1 }, query: { deleteFiles, planId } }, reply) => {
         await peer.remove(sha1, { deleteFiles, planId }).catch(refuse);

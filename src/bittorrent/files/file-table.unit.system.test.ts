@@ -115,7 +115,7 @@ describe('A table of files', () => {
   });
 
   it('keeps the paths of the torrent when files are renamed, even twice', async () => {
-    const check = fc.property(list, fc.nat(), fc.nat(), (entries, ...picks) => {
+    const check = fc.property(list, fc.tuple(fc.nat(), fc.nat()), (entries, picks) => {
       let table = tableOf('top', entries);
       const expected = rowsOf(entries).map((row) => ({ ...row, path: ['saved', ...row.path.slice(1)] }));
       for (const [round, pick] of picks.entries()) {

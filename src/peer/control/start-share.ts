@@ -86,7 +86,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   if (options.steady?.mayRetry) peer.manager.storage.giveUpEarly(sha1, () => deliveries.isStillNeeded(sha1));
   if (content.download?.info.isFolder !== false) {
     const noted = { sha1: options.areChoicesUnknown ? undefined : sha1, named: named.map((each) => each.path) };
-    await notes.add(root, { ...chosen, ...noted }, willOffer);
+    await notes.add(root, { ...chosen, ...noted });
   }
   const { keepOthers, lastTry, confirm, confirmations } = options;
   const choices = { others, confirm, confirmations, circle, again, series, answeredItem, keepOthers, lastTry };

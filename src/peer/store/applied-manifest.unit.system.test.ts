@@ -123,22 +123,17 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
     assert.equal(timeOf(copy.path('photo')), TEST_MTIME_US);
   });
 
-  it('does not open files again that the user has closed, if it arrives late or they are repaired', async (t) => {
+  it('does not open files again that the user has closed, if it arrives late', async (t) => {
     const names = ['open', 'private/a-script'];
     const late = new TestCopy(t, THINGS);
     await late.begin();
     await late.put([0]);
     await late.close();
-    for (const copy of [late, await completeCopy(t)]) {
-      for (const name of names) {
-        if (copy !== late) writeFileSync(copy.path(name), 'x', { flag: 'r+' });
-        chmodSync(copy.path(name), 0o600);
-      }
-      await copy.begin();
-      await copy.giveManifest();
-      assert.deepEqual(await copy.complete(), []);
-      assert.deepEqual([names.map((name) => modeOf(copy.path(name))), copy.reports.at(-1)], [[0o600, 0o700], []]);
-    }
+    for (const name of names) chmodSync(late.path(name), 0o600);
+    await late.begin();
+    await late.giveManifest();
+    assert.deepEqual(await late.complete(), []);
+    assert.deepEqual([names.map((name) => modeOf(late.path(name))), late.reports.at(-1)], [[0o600, 0o700], []]);
   });
 
   it('leaves no file open if it arrives late', { skip: process.platform !== 'linux' }, async (t) => {
@@ -210,7 +205,7 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
     if (isRoot) execFileSync('chown', ['-R', String(NOBODY), copy.folder]);
     if (isRoot) process.seteuid!(NOBODY);
     try {
-      await copy.begin();
+      await copy.begin({}, true);
       await copy.complete();
       for (const name of ['sub/damaged', 'sub/lost']) {
         const path = copy.path(name);

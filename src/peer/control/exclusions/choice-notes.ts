@@ -69,12 +69,9 @@ export class ChoiceNotes {
     return rememberedIn(await this.#read(path), path);
   }
 
-  /**
-   * Notes the choices of a share.
-   * @param willOffer a correction is refused without the note, so it must then survive a power cut
-   */
-  async add(path: string, note: ChoiceNote, willOffer = false): Promise<void> {
-    await this.#change(path, willOffer, (notes) => {
+  /** Notes the choices of a share. */
+  async add(path: string, note: ChoiceNote): Promise<void> {
+    await this.rewrite(path, (notes) => {
       // Another command may have noted more while this one was hashing.
       const remembered = addUp([...(note.remembered ?? []), ...rememberedIn(notes, path)]);
       const others = notes.filter(({ sha1 }) => sha1 === undefined || sha1 !== note.sha1);
@@ -82,12 +79,8 @@ export class ChoiceNotes {
     });
   }
 
-  /** For migrations. @returns whether the changed notes are on the disk */
+  /** @returns whether the changed notes are on the disk */
   rewrite(path: string, change: (notes: ChoiceNote[]) => ChoiceNote[]): Promise<boolean> {
-    return this.#change(path, true, change);
-  }
-
-  #change(path: string, mustSync: boolean, change: (notes: ChoiceNote[]) => ChoiceNote[]): Promise<boolean> {
     const file = this.#fileOf(path);
     return this.#writes.run(file, async () => {
       const before = await this.of(path);
@@ -97,8 +90,8 @@ export class ChoiceNotes {
       if (isDeepStrictEqual(JSON.parse(text), before)) return true;
       try {
         await mkdir(dirname(file), { recursive: true, mode: PRIVATE_FOLDER });
-        // Most folders have no exclusions, and their shares should not wait for the disk.
-        await replaceFile(file, text, { isSynced: mustSync || excluding !== undefined, hasOtherWriters: true });
+        // It is synced even without exclusions, because a file that a power cut has damaged stops the next share.
+        await replaceFile(file, text, { hasOtherWriters: true });
         return true;
       } catch (error) {
         if (excluding) this.#warn(`cannot remember what is excluded from ${path}: ${(error as Error).message}`);

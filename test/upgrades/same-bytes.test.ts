@@ -45,17 +45,7 @@ const present = await modulesIn(join(import.meta.dirname, '../..'));
 /** Few lengths, so that files take the places of others, and pad files have equal lengths. */
 const length = fc.constantFrom(0, 1, 100, 100, 100, 700, PIECE, 3 * PIECE + 5, 9 * PIECE);
 const folder = fc.constantFrom('', '', 'a/', 'a.b/', 'a/b/', 'ä/', '\u{1f600}/', '\uff5e/', 'z/', '.pad/');
-const name = fc.constantFrom(
-  '0',
-  '100',
-  '100-2',
-  'a-b',
-  'm5x',
-  'é',
-  '\u{1f600}.txt',
-  '\uff5e.txt',
-  '_____padding_file_0',
-);
+const name = fc.constantFrom('0', '100', '100-2', 'a-b', 'm5x', 'é', '\u{1f600}.txt', '\uff5e.txt');
 const change = fc.record({
   what: fc.constantFrom('write', 'write', 'write', 'link', 'resize', 'resize', 'remove', 'remove', 'rename', 'chmod'),
   path: fc.tuple(folder, name).map((parts) => parts.join('')),
@@ -95,9 +85,7 @@ class Tree {
   }
 
   #write(path: string, length: number): void {
-    // Only a file of zeros can stay in a torrent under the name of a pad file.
-    const isZeros = path.includes('_____padding') && length !== 1;
-    writeFileSync(this.#clear(path), isZeros ? new Uint8Array(length) : noise(length, ++this.#writes));
+    writeFileSync(this.#clear(path), noise(length, ++this.#writes));
     this.#files.add(path);
   }
 

@@ -213,7 +213,7 @@ test('our own download limit does not hide that the peers have nothing', async (
 });
 
 test('says what else a content is waiting for', () => {
-  const alone = { state: 'downloading', tiers: [], candidates: { size: 0 } };
+  const alone = { state: 'downloading', scope: { environment: {} }, tiers: [], candidates: { size: 0 } };
   const sessions = new Map();
   const complete = {
     picker: { isDone: true },

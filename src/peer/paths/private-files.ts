@@ -4,6 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
+import { makePrivate } from '../../runtime/files/private-files.ts';
 import { replaceFile } from '../../runtime/files/replace-file.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PrivacyGuard } from '../content/content-announces.ts';
@@ -35,6 +36,7 @@ export class PrivateFiles implements PrivacyGuard {
 
   /** Call this before any stored content is opened. @throws {StoreError} */
   async restore(storage: Storage): Promise<void> {
+    makePrivate(this.#file);
     const saved = await readFile(this.#file, 'utf8')
       .then(JSON.parse)
       .catch(() => undefined);

@@ -45,6 +45,7 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   await Promise.allSettled(opening.map((each) => each.settled()));
   const listed = peer.contents.get(formatInfoHash(wanted.infoHash));
   const same = listed && arrival.maySee(listed) ? listed : undefined;
+  requireOpened(peer, arrival);
   const own = peer.contents.all.filter((each) => isEarlierDelivery(peer, arrival, each));
 
   if (mode === 'follow') {
@@ -112,6 +113,17 @@ export function isSenders({ options, isInReach, isOriginOf }: Arrival, content: 
 export function conflictOf(entry: PlacedEntry, content: PeerContent): OfferError | undefined {
   const isFirst = entry.next === content.sha1 && entry.present === undefined;
   return isFirst && isBlocked(content) ? nameTaken(`its user's own files: ${content.reason}`) : undefined;
+}
+
+/** Only an open download shows whose version it is. The offer would arrive beside its own earlier version. */
+function requireOpened({ contents }: SendingPeer, { wanted, options }: Arrival): void {
+  const sha1 = formatInfoHash(wanted.infoHash);
+  const isNamesake = (each: PeerContent) =>
+    each.sha1 !== sha1 && each.name === wanted.name && each.folder === options.folder;
+  const hasFailedToOpen = (each: PeerContent) =>
+    each.wanted.place !== undefined && !each.download && each.reason !== undefined;
+  if (!contents.all.some((each) => isNamesake(each) && hasFailedToOpen(each))) return;
+  throw new OfferError('PAUSED', 'it cannot open an earlier item of this name; its user must resume or remove that');
 }
 
 function nameTaken(by: string): OfferError {

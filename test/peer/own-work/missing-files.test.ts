@@ -94,7 +94,7 @@ describe('what cannot be sent', { skip: userStageMissing, concurrency: 2 }, () =
       const { stdout } = await stage.command(['list', '--data', stage.path('home/sender'), '--json']).ended();
       return JSON.parse(stdout).delivery.state === 'incomplete';
     });
-    const advised = /add (--exclude .*); an update/.exec(dry.stderr)![1].replaceAll("'", '').split(' ');
+    const advised = /add (--exclude .*) \(a leading/.exec(dry.stderr)![1].replaceAll("'", '').split(' ');
     const excluded = await source('send', '--to', 'pupil', '--update', ...advised).ended();
     assert.equal(excluded.code, 0, excluded.stderr);
   });

@@ -326,7 +326,11 @@ describe('raft log of three', () => {
     await assert.rejects(master.client.removeMember(dead), { code: 'MEMBER_NEEDED' });
     const spare = await cluster.start('d');
     await cluster.applied(await master.client.propose(bytes('for the spare')));
-    await until(() => (seenBy(master, spare)?.appliedIndex ?? 0n) > 0n, 'the master knows that it has caught up');
+    const spareIndex = () => seenBy(master, spare)?.appliedIndex ?? 0n;
+    await until(() => spareIndex() > 0n, 'it has the log');
+    // A keepalive can overtake the first acknowledgement. The master sends a further entry only after that one.
+    const further = await master.client.propose(bytes('after its acknowledgement'));
+    await until(() => spareIndex() >= further, 'the master knows that it has caught up');
     await master.client.removeMember(dead);
     await until(() => !master.client.status.members.some(({ id }) => id === dead), 'the status knows');
     assert.equal(master.client.status.members.filter(({ voter }) => voter).length, 3);

@@ -43,6 +43,9 @@ test('one answer admits a machine to all paths of the command', async (t) => {
   const { code } = await command.printed('the question', ({ event }) => event === 'confirm');
   await peer.printed('the same code', (line) => line.event === 'code' && line.code === code);
   assert.match((await accept()).stdout, new RegExp(`^Code ${code}: .* wants to send you something.*\n$`));
+  const listed = await accept('--json');
+  assert.equal(listed.stdout, '', 'a program takes each line for an offer');
+  assert.ok(listed.stderr.includes(String(code)), listed.stderr);
   assert.doesNotMatch(peer.stdout, /taxes|marks/);
   command.tell('y');
   await peer.until('both offers', () => peer.jsonLines.filter(({ event }) => event === 'offer').length === 2);

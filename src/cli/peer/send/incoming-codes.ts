@@ -4,20 +4,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
-import { printError, printJson, printLine } from '../../terminal/output.ts';
+import { printError, printLine } from '../../terminal/output.ts';
 import { incomingLine } from './offer-lines.ts';
 
 const LOOK_MS = 100;
 /** The offer follows the confirmation within this many looks. */
 const LAST_LOOKS = 20;
 
-/** @returns whether there are any */
+/** With `--json` they go to stderr, because programs take each line of stdout for an offer. @returns whether there are any */
 export async function printIncomingCodes(peer: ConnectedPeer, json: boolean): Promise<boolean> {
   const { incoming } = await peer.codes();
-  for (const each of incoming) {
-    if (json) printJson({ event: 'code', ...each });
-    else printLine(incomingLine(each));
-  }
+  const print = json ? printError : printLine;
+  for (const each of incoming) print(incomingLine(each));
   return incoming.length > 0;
 }
 

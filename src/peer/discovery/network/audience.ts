@@ -84,11 +84,12 @@ export class Audience {
     return allowed.some(({ card }) => card.name === name) || around.loopbackCards.includes(name);
   }
 
-  /** Returns whether a machine may learn of the item. One behind a router may if any physical network is allowed. */
+  /** Returns whether a machine may learn of the item. An address does not show which router it is behind, so all must be allowed. */
   includes(host: string): boolean {
     if (isLoopback(host)) return true;
     const { around, allowed } = this.#state;
     if (around.stays.some((stay) => stay.reaches(host))) return !this.excludesNeighbour(host);
+    if (around.used.some((stay) => stay.hasRouter && !allowed.includes(stay))) return false;
     return around.stays.length === 0 || physicalIfAny(around.stays).some((stay) => allowed.includes(stay));
   }
 

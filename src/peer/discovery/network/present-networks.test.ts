@@ -179,6 +179,21 @@ test('each card counts for itself, and a virtual one neither holds an item nor k
   assert.deepEqual([...offered(item), item.isAway], [...NOWHERE, true]);
 });
 
+test('a machine behind a router is refused while the router of any other network could have brought it', async (t) => {
+  const { here, set } = laptop(t, { eth0: CAFE });
+  const item = here();
+  const mayConnect = () => item.allowsLink(FAR, true);
+  await set({ eth0: CAFE, wlan0: NO_ROUTER });
+  assert.equal(mayConnect(), true);
+  for (const wlan0 of [UNKNOWN, HOTEL, NO_ROUTER]) {
+    await set({ eth0: CAFE, wlan0 });
+    assert.deepEqual([mayConnect(), item.includes('10.0.0.9')], [false, true]);
+  }
+  assert.equal(here().allowsLink(FAR, true), true);
+  await set({ eth0: CAFE });
+  assert.equal(mayConnect(), true);
+});
+
 test('an address that two different networks may have is refused', async (t) => {
   const { here, set } = laptop(t, { eth0: OFFICE });
   const item = here();

@@ -62,6 +62,11 @@ export class Stay {
     return this.isCertain && !this.isDoubted;
   }
 
+  /** True if machines of other subnets may reach this card. A tunnel does not count. */
+  get hasRouter(): boolean {
+    return !isTunnel(this.#facts) && (this.#facts.router ?? this.#router) !== undefined;
+  }
+
   /** The router whose hardware address is needed, and not known yet. */
   get silentRouter(): Router | undefined {
     const { router } = this.#facts;
@@ -99,7 +104,7 @@ export class Stay {
     const subnet = first && subnetOf(first);
     this.#facts = facts;
     this.#links = localInterfaces({}, { [name]: [...addresses] });
-    this.isPhysical = !isTunnel(facts) && (router !== undefined || this.#router !== undefined || !isVirtualCard(name));
+    this.isPhysical = this.hasRouter || !(isTunnel(facts) || isVirtualCard(name));
     if (router?.mac && (!this.#router || familyOf(router.host) === 4)) this.#router = router;
     const known = this.#router;
     this.#doubtedSinceMs = known && this.silentRouter ? (this.#doubtedSinceMs ?? nowMs) : undefined;

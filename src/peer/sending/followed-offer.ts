@@ -41,6 +41,11 @@ export function followedBy({ contents, paths }: SendingPeer, key: string): PeerC
   );
 }
 
+/** Returns whether the peer follows a key, even if it has no content of it just now. */
+export function hasFollower({ paths }: SendingPeer, key: string): boolean {
+  return paths.entries.all.some(({ source }) => source?.saved.role === 'follow' && source.state.key === key);
+}
+
 /**
  * Waits for a follower of the offered name to take the content. An ordinary offer does not name its publisher, and may
  * be the next version: a download of its own would put that beside the followed folder, which could then never get it.

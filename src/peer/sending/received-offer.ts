@@ -11,7 +11,15 @@ import type { PeerContent } from '../content/peer-content.ts';
 import { type AskAboutKeys, receive, recognize, type StartedArrival } from './arrival.ts';
 import { type DeliveryMode, shownMode } from './delivery-mode.ts';
 import { conflictOf, destinationOf, isCorrection, isSenders } from './destination.ts';
-import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
+import {
+  firstSha1,
+  followedBy,
+  followerProgress,
+  hasFollower,
+  isLater,
+  keyOf,
+  yieldToFollower,
+} from './followed-offer.ts';
 import { KeyInquiry } from './key-inquiry.ts';
 import { HandingInError, OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
@@ -495,10 +503,18 @@ export class ReceivedOffer {
       case 'accepted':
         if (state.code === 'BUSY') return { ...NOTHING, state: 'downloading' };
         if (state.failure !== undefined) return { ...NOTHING, bytesDone, state: 'paused', reason: state.failure };
-        // If the user removed an accepted content, it must not return before it is sent again.
         if (present?.state === 'downloading' && isGettingList(content!)) return { ...present, isProgressing: true };
-        return present ?? (this.#isDisplaced(state) ? DISPLACED : { ...NOTHING, state: 'declined' });
+        if (present) return present;
+        if (this.#isBetweenContents) return { ...NOTHING, state: 'downloading' };
+        // If the user removed an accepted content, it must not return before it is sent again.
+        return this.#isDisplaced(state) ? DISPLACED : { ...NOTHING, state: 'declined' };
     }
+  }
+
+  /** True while the user moves the download, or a follower drops its first version for a later one. */
+  get #isBetweenContents(): boolean {
+    const { peer } = this.#reception;
+    return this.mode === 'follow' ? hasFollower(peer, keyOf(this.offer)!) : peer.contents.isReplacing(this.sha1);
   }
 
   #isDisplaced({ entryId = '', key }: Accepted): boolean {

@@ -1,3 +1,4 @@
+import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { AnnouncedContent, AnnouncingStatus } from '../discovery/announcement.ts';
 import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
@@ -16,16 +17,16 @@ import type { PathKeys } from './signing/path-keys.ts';
 /** With fewer connections, a long download may be missing a faster source. */
 const ENOUGH_SESSIONS = 3;
 
-/** What all contents of a peer use to find other peers, and to be found. */
 /** Keeps private files from leaving unasked. */
 export interface PrivacyGuard {
-  /** Returns why a share must not be served; undefined if it may. */
-  holdOf(sha1: string): Problem | undefined;
+  /** Returns why a share must not be served; undefined if it may. Never rejects. */
+  holdOf(sha1: string, path: string, info: TorrentInfo): Promise<Problem | undefined>;
   /** Is awaited before a sent content writes its first byte. @throws {StoreError} */
   noteArriving(place: Place): Promise<void>;
   noteArrived(place: Place): void;
 }
 
+/** What all contents of a peer use to find other peers, and to be found. */
 export interface PeerSources extends AnnounceTargets {
   readonly guard?: PrivacyGuard | undefined;
   /** Without it, contents are offered in all networks. */

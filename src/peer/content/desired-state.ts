@@ -20,7 +20,7 @@ export class DesiredState {
   mode: StartMode = 'run';
   /** Stops the content in any mode. */
   obstacle: Obstacle | undefined;
-  /** It has private files that the user has not named. Only a new share of them clears this. */
+  /** It has private files that the user has not named, or excluded ones. A resume does not clear this. */
   hold: Extract<Obstacle, { name: 'failed' }> | undefined;
   /** An update has noted which files the content has, and would leave later ones behind. No command clears this. */
   isReplaced = false;

@@ -425,10 +425,10 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.#loop.update();
   }
 
-  /** Ends `DesiredState.hold`. */
-  endHold(): void {
-    if (!this.#loop.desired.hold) return;
-    this.#loop.desired.hold = undefined;
+  /** Asks again whether its files may leave. See `DesiredState.hold`. */
+  async checkHold(): Promise<void> {
+    if (!this.#download?.isShared) return;
+    await this.#guardFiles(this.#download);
     this.#loop.update();
   }
 
@@ -717,8 +717,10 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** @throws {StoreError} */
   async #guardFiles(download: Download): Promise<void> {
     const { guard } = this.#sources;
-    const problem = download.isShared ? guard?.holdOf(this.sha1) : undefined;
-    if (problem) this.#loop.desired.hold = { name: 'failed', problem };
+    if (download.isShared) {
+      const problem = await guard?.holdOf(this.sha1, join(this.folder, download.savedAs), download.info);
+      this.#loop.desired.hold = problem && { name: 'failed', problem };
+    }
     if (download.isShared || !this.sent) return;
     await guard
       ?.noteArriving(this.#options.place ?? { folder: this.folder, savedAs: download.savedAs })

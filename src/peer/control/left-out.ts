@@ -1,7 +1,7 @@
 import type { LeftOut, LeftOutReason } from './peer-control.ts';
 
 export { isIncomplete, lackedPaths, lacksInWords } from '../base/lacks.ts';
-export { isMissing } from '../disk/tree/missing.ts';
+export { isExcludedByUser, isMissing } from '../disk/tree/missing.ts';
 export { isSecretName } from '../disk/tree/well-known-secrets.ts';
 
 /** Paths that a group names. */

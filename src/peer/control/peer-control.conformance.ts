@@ -92,6 +92,23 @@ export function peerControlConformance(
       await peer.remove(sha1);
     });
 
+    test('keeps an excluded file out of the folders above and below, until it is lifted', async () => {
+      const course = makeEntries(path('own/course'), 'exam/task', 'exam/solutions', 'exam/old/a', 'drafts/b', 'plan');
+      const shared = async (inside: string, options = {}) => {
+        const { sha1 } = await peer.share(join(course, inside), options);
+        const files = await peer.files(sha1);
+        await peer.remove(sha1);
+        return files.map((file) => file.path.slice(file.path.indexOf('/') + 1)).join(' ');
+      };
+      assert.equal(await shared('exam', { exclude: ['solutions'] }), 'old/a task');
+      assert.equal(await shared('', { exclude: ['drafts', 'old'] }), 'exam/task plan');
+      assert.equal(await shared('exam'), 'task');
+      assert.equal(await shared('drafts'), 'b', 'the user has named that very folder');
+      assert.equal(await shared('', { include: ['exam/solutions'] }), 'exam/solutions exam/task plan');
+      assert.equal(await shared(''), 'exam/solutions exam/task plan');
+      assert.equal(await shared('exam'), 'task', 'a folder keeps its own exclusions');
+    });
+
     test('leaves out keys and well-known secrets unless they are named, also from a watched path', async () => {
       for (const watch of [false, true]) {
         const folder = makeEntries(path(`own/app-${watch}`), `main-${watch}`, '.env');

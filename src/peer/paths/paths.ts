@@ -174,6 +174,9 @@ export class Paths {
   /** The reverse of `pause`. @throws IN_USE; as `ContentList.resume` */
   async resume(sha1: string, options: ResumeOptions): Promise<void> {
     const { contents } = this.#parts;
+    const share = contents.get(sha1);
+    // Another peer of the user may have excluded one of its files during the pause.
+    if (share?.sharedPath !== undefined && share.state === 'paused') await share.checkHold();
     const sourced = this.#sources.entryOf(sha1);
     if (sourced && (await sourced.loop.resume(options))) return;
     const { path, next } = this.entries.withSha1(sha1) ?? {};

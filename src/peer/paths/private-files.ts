@@ -1,28 +1,37 @@
-// What the list of private paths (../disk/tree/private-paths.ts) needs from a running peer: it records what arrives by `send`, and it
-// holds the stored shares that were made without that list.
+// Records what a scan must keep on this machine: the items that arrive by `send`, and the paths that commands exclude. It also holds
+// the shares that were scanned too early, before the list of private paths (../disk/tree/private-paths.ts) or before an exclusion.
 
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { FileTable } from '../../bittorrent/files/file-table.ts';
+import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { makePrivate } from '../../runtime/files/private-files.ts';
 import { replaceFile } from '../../runtime/files/replace-file.ts';
+import { Queue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PrivacyGuard } from '../content/content-announces.ts';
+import type { ExcludedPaths } from '../disk/tree/excluded-paths.ts';
 import type { OwnData } from '../disk/tree/own-data.ts';
 import type { ReceivedLog } from '../disk/tree/received-items.ts';
+import type { LeftOut, ScanChoices } from '../disk/tree/source.ts';
 import { type Place, pathOfPlace } from '../disk/work-folders/place.ts';
 import type { Storage } from '../store/storage.ts';
 import { toStoreError } from '../store/storage-messages.ts';
 import type { Problem } from '../swarm/download-status.ts';
+import { reasonToHold } from './reason-to-hold.ts';
 
 /** In the folder of the peer. It has the reason for each held sha1. Without it, the stored shares have not been checked yet. */
 const HELD_FILE = 'held-shares.1';
+/** The code of the problem. */
+export const HELD = 'PRIVATE_FILES';
 
 export class PrivateFiles implements PrivacyGuard {
   readonly #file: string;
   readonly #dataFolder: string;
   readonly #own: OwnData | undefined;
   readonly #scope: Scope;
+  readonly #writes = new Queue();
   #held: Record<string, string> = {};
   /** Loaded for the first item. */
   #log: Promise<ReceivedLog> | undefined;
@@ -51,8 +60,29 @@ export class PrivateFiles implements PrivacyGuard {
     await this.#save();
   }
 
-  holdOf(sha1: string): Problem | undefined {
-    return sha1 in this.#held ? { code: 'PRIVATE_FILES', message: this.#held[sha1] } : undefined;
+  async holdOf(sha1: string, path: string, { files, isFolder, sent }: TorrentInfo): Promise<Problem | undefined> {
+    const message =
+      this.#held[sha1] ?? (isFolder ? await this.laterExclusion(path, files, sent !== undefined) : undefined);
+    return message === undefined ? undefined : { code: HELD, message };
+  }
+
+  /** Returns why these files of a folder must not leave, if the last command of their kind has excluded one of them. Never rejects. */
+  async laterExclusion(path: string, files: FileTable, isSent: boolean): Promise<string | undefined> {
+    try {
+      const excluded = (await (await this.#openExcluded())?.of(path, isSent)) ?? [];
+      const found = excluded.filter((each) => files.has(`${files.top}/${each}`));
+      return found.length > 0 ? reasonToHold('files that you have excluded since', { path, isSent, found }) : undefined;
+    } catch (error) {
+      return (error as Error).message;
+    }
+  }
+
+  /** Call this with the scan of a command, before its content is added. Never rejects. @param path absolute */
+  async noteExcluded(path: string, leftOut: readonly LeftOut[], choices: ScanChoices): Promise<void> {
+    const note = async () => await (await this.#openExcluded())?.note(path, leftOut, choices);
+    await this.#writes.run(note).catch((error) => {
+      this.#scope.logger.warn(`cannot remember what is excluded from ${path}: ${fileProblem(error)}`);
+    });
   }
 
   /** Call this when a scan has led to the sha1, so the user has named its private files. */
@@ -86,6 +116,14 @@ export class PrivateFiles implements PrivacyGuard {
     if (userFolder === undefined) return undefined;
     this.#log ??= import('../disk/tree/received-items.ts').then(({ ReceivedLog }) => new ReceivedLog(userFolder));
     return this.#log;
+  }
+
+  /** Many peers only receive. */
+  async #openExcluded(): Promise<ExcludedPaths | undefined> {
+    const [userFolder] = this.#own?.receivers ?? [];
+    if (userFolder === undefined) return undefined;
+    const { ExcludedPaths } = await import('../disk/tree/excluded-paths.ts');
+    return new ExcludedPaths(userFolder);
   }
 
   /** After a failure, the next start checks again, and holds rather too much. */

@@ -86,6 +86,7 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
     isWatched,
     memory: peer.hashes,
   });
+  if (!isWatched) await peer.privateFiles.noteExcluded(resolve(path), plain.leftOut, { ...options, ...scanning });
   const preferred = (await needsOwnHash(plain, options.willOffer, peer)) ? tagged(plain, peer) : plain;
   const first = peer.contents.get(sha1Of(preferred));
   if (first) await settleListed(first, path, options, peer);
@@ -102,7 +103,7 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
     peer.twins.locked(sha1Of(torrent), async () => {
       await peer.privateFiles.release(sha1Of(torrent));
       const listed = peer.contents.get(sha1Of(torrent));
-      listed?.endHold();
+      await listed?.checkHold();
       if (listed?.isOpening && !listed.isStaged) await unlessCancelled(listed.settled(), path, signal);
       const verdict = listed ? await verdictOn(listed, here) : 'join';
       return verdict === 'own hash' ? undefined : await addVersion(path, torrent, { listed, verdict }, options, peer);

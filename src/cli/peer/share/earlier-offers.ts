@@ -1,9 +1,10 @@
 // A command in a terminal has a peer of its own. If the user excludes a file there, the background peer must not keep
-// offering that file from an earlier command, for example to a pupil who comes late.
+// offering that file from an earlier command, for example to a pupil who comes late. The peer itself checks that only when it
+// opens or resumes an item (../../../peer/paths/private-files.ts).
 
 import { findPeer } from '../../../api/peer/client/find-peer.ts';
 import { pathOf } from '../../../peer/control/completion.ts';
-import { firstPaths } from '../../../peer/control/left-out.ts';
+import { firstPaths, isExcludedByUser } from '../../../peer/control/left-out.ts';
 import type { ContentStatus, LeftOut, PeerControl } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { dataOfPeer, type WhichPeer } from '../running/peer-data.ts';
@@ -18,7 +19,7 @@ interface Version {
 
 /** Pauses what the running peer offers of the same path in the same way, if that has an excluded file. */
 export async function pauseEarlierOffers(version: Version, which: WhichPeer, view: TransferView): Promise<void> {
-  const excluded = version.leftOut.flatMap(({ path, reason }) => (reason === 'excluded' ? path : []));
+  const excluded = version.leftOut.filter(isExcludedByUser).map(({ path }) => path);
   if (excluded.length === 0) return;
   let peer: PeerControl | undefined;
   try {

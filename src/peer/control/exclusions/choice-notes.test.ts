@@ -35,6 +35,16 @@ test('patterns and ticks add up, and hold until they are lifted', async () => {
   assert.equal(await share(), 'a b.log c.log old/x old/y');
 });
 
+test("an editor's copy stays with its original, unless the user names it", async () => {
+  const { root, share } = openFolder();
+  assert.equal(await share({ exclude: ['*.log', '.x'], ticks: [{ path: 'a', isTicked: false }] }), 'old/x old/y task');
+  makeEntries(root, 'a~', '#a#', '.a.swp', 'b.log.BAK', 'c.log.orig', '.x.swo', '.env~', 'task~', 'old/a~');
+  assert.equal(await share(), 'old/a~ old/x old/y task task~');
+  assert.equal(await share({ exclude: ['task', 'a'], include: ['task~', '#a#'] }), '#a# old/x old/y task~');
+  assert.equal(await share(), '#a# old/x old/y task~');
+  assert.equal(await share({ include: [''], exclude: ['*', '!*.BAK'] }), 'b.log.BAK');
+});
+
 test('an exclusion outlasts many commands, and repeating it stores nothing more', async () => {
   const { root, notes, share } = openFolder();
   await share({ exclude: ['a'] });

@@ -11,6 +11,7 @@ import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { VERSIONS_FOLDER } from '../../content/signing/version-counter.ts';
+import { ExcludedPaths } from '../../disk/tree/excluded-paths.ts';
 import { addUp } from '../../disk/tree/exclusions.ts';
 import { type Exclusions, SourceError, type Tick } from '../../disk/tree/source.ts';
 import type { Entry } from '../../paths/entry.ts';
@@ -40,9 +41,10 @@ export function watchedChoicesOf({ saved }: Entry): ChoiceNote[] {
   return [{ sha1, exclude, include, ticks, remembered, followLinks }];
 }
 
-/** Only `remembered` rejects. */
+/** Only `remembered` and `inherited` reject. */
 export class ChoiceNotes {
   readonly #folder: string;
+  readonly #excluded: ExcludedPaths;
   readonly #warn: (message: string) => void;
   /** By file. */
   readonly #writes = new KeyedQueue<string>();
@@ -50,6 +52,7 @@ export class ChoiceNotes {
   /** @param userFolder the folder for the data of all peers of the user */
   constructor(userFolder: string, warn: (message: string) => void) {
     this.#folder = join(userFolder, VERSIONS_FOLDER, CHOICES_FOLDER);
+    this.#excluded = new ExcludedPaths(userFolder);
     this.#warn = warn;
   }
 
@@ -66,7 +69,13 @@ export class ChoiceNotes {
    * @throws {SourceError} NOT_READABLE, because sharing without them would expose what they hide
    */
   async remembered(path: string): Promise<Exclusions[]> {
-    return rememberedIn(await this.#read(path), path);
+    return [...rememberedIn(await this.#read(path), path), ...(await this.inherited(path))];
+  }
+
+  /** Returns the part of `remembered` that comes from the folders above and below. @throws as `remembered` */
+  async inherited(path: string): Promise<Exclusions[]> {
+    const ticks = (await this.#excluded.inherited(path)).map((each) => ({ path: each, isTicked: false }));
+    return ticks.length > 0 ? [{ root: path, exclude: [], ticks, isInherited: true }] : [];
   }
 
   /** Notes the choices of a share. */

@@ -10,11 +10,12 @@ export interface ChoiceNote extends SourceChoices {
   readonly root?: string | undefined;
 }
 
-/** Returns the exclusions that hold until the user lifts them. @param notes the latest last @param root absolute */
+/** Returns the folder's own exclusions, which hold until the user lifts them. @param notes the latest last @param root absolute */
 export function rememberedIn(notes: readonly ChoiceNote[], root: string): Exclusions[] {
   // A note without `remembered` has not applied the earlier ones, so it has not lifted them either.
   const last = notes.findLast((note) => note.remembered !== undefined || hasExclusions(note));
-  return last ? allExclusions(last, last.root ?? root) : [];
+  const sets = last ? allExclusions(last, last.root ?? root) : [];
+  return sets.filter(({ isInherited }) => !isInherited);
 }
 
 /**

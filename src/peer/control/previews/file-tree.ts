@@ -3,14 +3,11 @@
 import { TOP } from '../../../bittorrent/files/file-columns.ts';
 import { endsStep, type Steps } from '../../../runtime/steps.ts';
 import type { TreeDifferences } from '../../base/manifest/compare-manifests.ts';
-
+import { isEditorCopy } from '../../disk/tree/editor-copies.ts';
 import type { Source } from '../../disk/tree/source.ts';
 import { foldersAbove, Ticks } from '../../disk/tree/ticks.ts';
 import { isSecretName } from '../../disk/tree/well-known-secrets.ts';
 import { MARK } from '../limits.ts';
-
-/** The copies that editors leave beside a file. The one of an excluded file is as secret as that file. */
-const BACKUP = /~$|\.(?:bak|orig)$|(?:^|\/)(?:#[^/]+#|\.[^/]+\.sw[op])$/i;
 
 /** A file, a link or an empty folder. */
 export interface Leaf {
@@ -91,7 +88,7 @@ export function* withMarks(leaves: readonly Leaf[], facts: LeafFacts): Steps<Lea
       (isOut ? MARK.unticked : 0) |
       (isNew ? MARK.new : 0) |
       (changed.has(path) ? MARK.changed : 0) |
-      (isSecret(path) || BACKUP.test(path) ? MARK.secret : 0) |
+      (isSecret(path) || isEditorCopy(path) ? MARK.secret : 0) |
       (isReceived(path) ? MARK.received : 0);
     marked.push({ path, size, marks: marks | more });
     if (endsStep(marked.length)) yield;

@@ -32,7 +32,7 @@ import { byFolder, type Leaf, leavesOf, pathsIn, privateFactsOf, type TreeFolder
 import { describeFiles, type PreviewFiles } from './preview-files.ts';
 import { looksReceived, receivedIn } from './received-files.ts';
 import { planToCorrect, planToSend, planToShare, type SendPlan } from './send-plan.ts';
-import { hasTickedFile, isAsShown, privatePathsOf, type ShownFiles } from './shown-files.ts';
+import { hasTickedFile, isAsShown, privatePathsOf, type ShownFiles, withTicksOfCopies } from './shown-files.ts';
 
 /** Previews that are prepared at the same time. Each may hash a large folder. */
 const MAX_UNDER_WAY = 4;
@@ -152,7 +152,7 @@ export class Previews {
     const tree = treeId === undefined ? undefined : this.#trees.get(treeId);
     const planText = this.#planText(plan);
     if (treeId !== undefined && (tree?.token !== token || tree.plan !== planText)) throw outOfDate(path);
-    const choices = withTicks(tree?.choices ?? plan.choices, ticks);
+    const choices = tree ? withTicks(tree.choices, withTicksOfCopies(tree, ticks)) : withTicks(plan.choices, ticks);
     if (tree ? !hasTickedFile(tree, ticks) : isAllUnticked(choices))
       throw new PeerError('EMPTY', 'no file is ticked; tick at least one');
     const { again, answerTo = '' } = 'path' in request ? request : {};

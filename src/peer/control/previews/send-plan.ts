@@ -2,6 +2,7 @@
 // delivery. A path that the user chooses again goes to the new targets, but still leaves out what was excluded before.
 
 import type { PeerContent } from '../../content/peer-content.ts';
+import { addUp } from '../../disk/tree/exclusions.ts';
 import type { SourceChoices } from '../../disk/tree/source.ts';
 import type { Entry } from '../../paths/entry.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
@@ -107,7 +108,8 @@ async function choicesFor(
     own && isDelivered
       ? choicesToCorrect(all, own, root)
       : { remembered: rememberedIn(all, root), followLinks: own?.followLinks };
-  return { choices, areChoicesUnknown };
+  const remembered = addUp([...(choices.remembered ?? []), ...(await notes.inherited(root))]);
+  return { choices: { ...choices, remembered }, areChoicesUnknown };
 }
 
 function notCorrectable(why: string): PeerError {

@@ -3,6 +3,7 @@
 
 import { compareTables } from '../../../bittorrent/files/compare-tables.ts';
 import { countOf, filterRuns } from '../../../bittorrent/files/file-runs.ts';
+import { isEditorCopy } from '../../disk/tree/editor-copies.ts';
 import { isAlike } from '../../disk/tree/found-files.ts';
 import type { Source, Tick } from '../../disk/tree/source.ts';
 import { foldersAbove, Ticks } from '../../disk/tree/ticks.ts';
@@ -17,6 +18,14 @@ export interface ShownFiles {
 /** Returns the paths that need a tick of their own. @param all see `ShownFiles` */
 export function privatePathsOf({ named }: Source): string[] {
   return named.map(({ path }) => path).filter((path) => path !== '');
+}
+
+/** Gives each copy of an editor a tick of its own. Otherwise the scan would treat it like its original, whatever its box has shown. */
+export function withTicksOfCopies(shown: ShownFiles, ticks: readonly Tick[]): Tick[] {
+  const isTicked = tickedIn(shown, ticks);
+  const { table } = shown.all.files;
+  const copies = table.where((index) => isEditorCopy(table.nameOf(index))).map((index) => table.insideOf(index));
+  return [...ticks, ...copies.map((path) => ({ path, isTicked: isTicked(path) }))];
 }
 
 export function hasTickedFile(shown: ShownFiles, ticks: readonly Tick[]): boolean {

@@ -225,6 +225,17 @@ test("an editor's backup of a file may be as secret as the file", async (t) => {
   assert.deepEqual(marked(await preview(teacher, { path, to: ['lab'] }), MARK.secret), backups);
 });
 
+test("an editor's backup starts with the tick of its original, and then leaves as its own box shows", async (t) => {
+  const { room, teacher, path } = await openRoom(t);
+  const request = { share: path };
+  await room.write('exam/questions~', 'seen');
+  assert.deepEqual(await confirm(teacher, request, [off('private'), off('log'), off('questions')]), ['questions~']);
+  await room.write('exam/log~', 'later');
+  assert.ok(marked(await preview(teacher, request), MARK.unticked).includes('log~'));
+  assert.deepEqual(await confirm(teacher, request, [on('log')]), ['log', 'questions~']);
+  assert.deepEqual(await confirm(teacher, request, [on('log~'), off('log')]), ['log~', 'questions~']);
+});
+
 test('a preview tells how many files it has found, for as long as it is under way', async (t) => {
   const { teacher, path } = await openRoom(t);
   const previews = await teacher.service.previews();

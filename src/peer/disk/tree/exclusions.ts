@@ -2,9 +2,10 @@
 // cannot bring back what an earlier command has excluded. Only `include` or a tick lifts that.
 
 import { isDeepStrictEqual } from 'node:util';
+import { isEditorCopy } from './editor-copies.ts';
 import { GitPatterns } from './git-patterns.ts';
-import type { Exclusions, SourceChoices, Tick } from './source.ts';
-import { Ticks } from './ticks.ts';
+import type { Exclusions, SourceChoices } from './source.ts';
+import { Ticks, ticked } from './ticks.ts';
 import { meaningsOf } from './typed-patterns.ts';
 
 /** Returns the sets of earlier commands, without what these choices lift. */
@@ -22,7 +23,8 @@ export function stillRemembered({ remembered = [], include = [], ticks = [] }: S
  */
 export function ownExclusions({ exclude = [], include = [], ticks = [] }: SourceChoices, root: string): Exclusions {
   const patterns = include.length > 0 ? patternsOf(exclude, root) : undefined;
-  const excluded = include.filter((path) => path !== '' && (patterns!.ignores(path) || patterns!.ignores(`${path}/`)));
+  const isExcluded = (path: string) => isEditorCopy(path) || patterns!.ignores(path) || patterns!.ignores(`${path}/`);
+  const excluded = include.filter((path) => path !== '' && isExcluded(path));
   return { root, exclude, ticks: new Ticks([...excluded.map(ticked), ...ticks]).list };
 }
 
@@ -55,8 +57,4 @@ function without(earlier: Exclusions, later: Exclusions): Exclusions {
 function excludesAnything({ exclude, ticks }: Exclusions): boolean {
   if (ticks.some(({ isTicked }) => !isTicked)) return true;
   return exclude.length > 0 && !ticks.some(({ path }) => path === '');
-}
-
-function ticked(path: string): Tick {
-  return { path, isTicked: true };
 }

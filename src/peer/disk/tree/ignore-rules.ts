@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { isDeletedName } from '../deleted-names.ts';
+import { originalsOf } from './editor-copies.ts';
 import { ownExclusions, patternsOf, stillRemembered } from './exclusions.ts';
 import { GitPatterns } from './git-patterns.ts';
 import { isOwnName } from './own-names.ts';
@@ -57,13 +58,23 @@ export class IgnoreRules {
     return this.#remembered.some((rules) => rules.test(path, isFolder, mayBeFolder)) ? 'excluded-before' : undefined;
   }
 
+  /** An editor's copy stays with its original, unless it has a pattern or a tick of its own. */
   #testOwn(path: readonly string[], isFolder: boolean, mayBeFolder: boolean): Level['reason'] | undefined {
+    const verdict = this.#verdictOn(path, isFolder, mayBeFolder);
+    if (verdict !== undefined || isFolder) return verdict || undefined;
+    const originals = originalsOf(path.at(-1)!);
+    if (originals.length === 0 || this.#ticks?.has(path.join('/'))) return undefined;
+    return originals.map((name) => this.#verdictOn(path.with(-1, name), false, false)).find(Boolean) || undefined;
+  }
+
+  /** Returns false if a pattern with `!` brings the path back, and undefined if nothing decides. */
+  #verdictOn(path: readonly string[], isFolder: boolean, mayBeFolder: boolean): Level['reason'] | false | undefined {
     const isTicked = this.#isTicked(path, mayBeFolder);
     if (isTicked === false) return 'excluded';
     for (const level of this.#levels) {
       const isIgnored = level.patterns.ignores(textOf(path, level, isFolder));
       if (isIgnored && isTicked && level.reason === 'excluded') continue;
-      if (isIgnored !== undefined) return isIgnored ? level.reason : undefined;
+      if (isIgnored !== undefined) return isIgnored && level.reason;
     }
     return undefined;
   }

@@ -19,6 +19,10 @@ const EXCLUDED: ReadonlySet<string> = new Set([
 /** A preview shows these without a tick. */
 const UNTICKED: ReadonlySet<string> = new Set(['excluded', 'excluded-before', 'secret', 'received']);
 
+export function isExcludedByUser({ reason }: { readonly reason: string }): boolean {
+  return reason === 'excluded' || reason === 'excluded-before';
+}
+
 export function canBeIncluded({ reason }: { readonly reason: string }): boolean {
   return UNTICKED.has(reason);
 }

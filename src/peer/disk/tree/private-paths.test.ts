@@ -69,21 +69,28 @@ test('a secret that cannot be read is excluded, not missing', async (t) => {
   assert.deepEqual((await scan(top)).kept, ['.env: secret', '.ssh: secret', 'admin.token: own-data']);
 });
 
-test('our own secret leaves only if it is named for `send` or included, and never from a confined peer', async () => {
+test('our own secret leaves only if it is included, even as an argument, and never from a confined peer', async () => {
   const top = home('admin.token');
   const token = join(top, 'admin.token');
   const include = ['admin.token'];
   assert.deepEqual((await scan(top, { isSent: true, namesAll: true })).shared, ['task']);
   assert.deepEqual((await scan(top, { include })).shared, ['admin.token', 'task']);
-  assert.deepEqual((await scan(token, { isSent: true })).shared, ['']);
-  await assert.rejects(findSource(token), { code: 'OWN_DATA' });
+  assert.deepEqual((await scan(token, { isSent: true, include: [''] })).shared, ['']);
+  for (const isSent of [false, true]) await assert.rejects(findSource(token, { isSent }), { code: 'OWN_DATA' });
   const own = { paths: [], isLocked: true };
   assert.deepEqual((await scan(top, { include, own })).shared, ['task']);
-  await assert.rejects(findSource(token, { isSent: true, own }), { code: 'OWN_DATA' });
+  await assert.rejects(findSource(token, { include: [''], own }), { code: 'OWN_DATA' });
 });
 
 test('a received item leaves only if it is named, or a path inside it', async () => {
-  const top = home('in/exam/a', 'in/exam/b', 'in/exam (replaced 2027-01-08)/a', 'in/letter', 'from-me/mine');
+  const top = home(
+    'in/exam/a',
+    'in/exam/b',
+    'in/exam (replaced 2027-01-08)/a',
+    'in/letter',
+    'in/letter~',
+    'from-me/mine',
+  );
   const data = temporaryFolder();
   const log = new ReceivedLog(data);
   for (const name of ['exam', 'letter']) await log.notePath(join(top, 'in', name));

@@ -2,8 +2,9 @@
 // commands, pages and programs alike, and for each version of a watched folder.
 
 import { type BigIntStats, statSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { orNothing } from '../system-errors.ts';
+import { originalsOf } from './editor-copies.ts';
 import { OwnDataCheck } from './own-data.ts';
 import { isReceived, type ReceivedItems, readReceived } from './received-items.ts';
 import type { LeftOutReason, ScanChoices } from './source.ts';
@@ -45,6 +46,7 @@ export class PrivatePaths {
     if (isFile && this.own.isSecretFile(fullPath, stats)) return 'own-data';
     if (stats?.isDirectory() && this.own.isDataFolder(fullPath, stats, [])) return 'own-data';
     if (isReceived(this.#received, fullPath, stats)) return 'received';
+    if (originalsOf(name).some((each) => isReceived(this.#received, join(dirname(fullPath), each)))) return 'received';
     if (this.#choices.isSent) return undefined;
     return isSecretName(name) || (isFile && hasGitLogin(fullPath, stats)) ? 'secret' : undefined;
   }

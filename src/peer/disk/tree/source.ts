@@ -55,6 +55,8 @@ export interface Exclusions {
   readonly root: string;
   readonly exclude: readonly string[];
   readonly ticks: readonly Tick[];
+  /** True if it comes from the folders above and below. Each command reads those anew, so that a lift there counts here. */
+  readonly isInherited?: boolean | undefined;
 }
 
 export interface ScanChoices extends SourceChoices {

@@ -32,9 +32,18 @@ export class Ticks {
     }
   }
 
+  /** Returns whether this very path has a tick, set or not. */
+  has(path: string): boolean {
+    return this.#byPath.has(path);
+  }
+
   hasTickedBelow(folder: string): boolean {
     return this.#ways.has(folder);
   }
+}
+
+export function ticked(path: string): Tick {
+  return { path, isTicked: true };
 }
 
 /** The nearest comes first, and the shared folder itself last. */

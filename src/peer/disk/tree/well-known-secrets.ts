@@ -2,6 +2,7 @@
 
 import { readFileSync, type StatsBase } from 'node:fs';
 import { orNothing } from '../system-errors.ts';
+import { originalsOf } from './editor-copies.ts';
 
 const NAMES: ReadonlySet<string> = new Set([
   ...['.ssh', '.gnupg', '.aws', '.azure', '.kube', '.password-store'],
@@ -23,6 +24,10 @@ const GIT_LOGINS = [
 ];
 
 export function isSecretName(name: string): boolean {
+  return isListed(name) || originalsOf(name).some(isListed);
+}
+
+function isListed(name: string): boolean {
   return NAMES.has(name) || ENV_VARIANT.test(name) || EXTENSIONS.some((each) => name.endsWith(each));
 }
 

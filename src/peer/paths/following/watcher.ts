@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { PathParts } from '../path-parts.ts';
+import { HELD } from '../private-files.ts';
 import type { SharedPath, SharePathOptions } from '../share-path.ts';
 import { WatchedSource, type WatchParts } from './source/watched-source.ts';
 import type { SavedWatch, VersionSource } from './version-source.ts';
@@ -15,7 +16,8 @@ export interface WatchOptions
     Pick<SharePathOptions, 'networks'>,
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
-export interface WatcherParts extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
+export interface WatcherParts
+  extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys' | 'privateFiles'> {
   share(options: SharePathOptions): Promise<SharedPath>;
 }
 
@@ -26,7 +28,7 @@ export interface Watcher {
 }
 
 export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: WatcherParts): Watcher {
-  const { contents, versions, own, hashes, keys, share } = parts;
+  const { contents, versions, own, hashes, keys, privateFiles, share } = parts;
   const { path, exclude, followLinks, trackers = [] } = saved;
   const { pace, watchFolder, signal: cancelled } = options;
   /** Defined during `publishFirst`. */
@@ -45,7 +47,12 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
       return key !== undefined && (await keys?.counter.later({ key, number: 0 })) !== undefined;
     },
     publish: async (source, signal) => {
-      if (first) options.checkSource?.(source);
+      if (first) {
+        options.checkSource?.(source);
+        await privateFiles.noteExcluded(path, source.leftOut, saved);
+      }
+      const reason = await privateFiles.laterExclusion(path, source.files.table, false);
+      if (reason !== undefined) throw new CodedError(HELD, reason);
       const onProgress = first && options.onProgress;
       const how = { exclude, followLinks, source, signal };
       const tiers = trackers.map((url) => [url]);

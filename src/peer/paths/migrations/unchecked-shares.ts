@@ -13,8 +13,7 @@ import { foldersAbove } from '../../disk/tree/ticks.ts';
 import type { Content } from '../../store/database.ts';
 import { readMetainfo } from '../../store/local-metainfo.ts';
 import { readOtherDatabase } from '../../store/stored-downloads.ts';
-
-const MAX_NAMED = 5;
+import { reasonToHold } from '../reason-to-hold.ts';
 
 interface Parts {
   readonly dataFolder: string;
@@ -40,7 +39,8 @@ export async function checkStored(
     const found = await inSlices(privateIn(files, top, list), clock);
     if (!isSent && list.own.covers(top))
       held[sha1] = 'it is held, because it is a backup or a secret of Swarmkeeper; remove it from the list';
-    else if (found.length > 0) held[sha1] = reasonToHold(path, found, isSent);
+    else if (found.length > 0)
+      held[sha1] = reasonToHold('secrets or files that came to you privately', { path, isSent, found });
   }
   return held;
 }
@@ -68,11 +68,4 @@ function* privateIn(files: FileTable, top: string, list: PrivatePaths): Steps<st
     if (endsStep(index)) yield;
   }
   return [...found];
-}
-
-function reasonToHold(path: string, found: readonly string[], isSent: boolean): string {
-  const more = found.length > MAX_NAMED ? ` and ${found.length - MAX_NAMED} more` : '';
-  const command = isSent ? `send ${JSON.stringify(path)} --to MACHINE` : `share ${JSON.stringify(path)}`;
-  const advice = `run \`swarmkeeper ${command} --background\` to leave them out, and add --include PATH for each one that may leave`;
-  return `it is held, because it contains secrets or files that came to you privately: ${found.slice(0, MAX_NAMED).join(', ')}${more}; ${advice}`;
 }

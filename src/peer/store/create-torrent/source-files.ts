@@ -156,11 +156,12 @@ export async function isStillAsFound(
 async function namedAsArgument(path: string, choices: ScanChoices): Promise<LeftOut[]> {
   const real = await realpath(path).catch(() => resolve(path));
   const { own, isTopReceived } = new PrivatePaths(real, choices);
-  // `share *` names a key by accident.
-  if ((!choices.isSent || choices.own?.isLocked) && own.covers(real)) {
-    const advice = choices.own?.isLocked
+  const isLocked = choices.own?.isLocked;
+  // `send *` names a key by accident, so an argument is not enough.
+  if ((isLocked || !choices.include?.includes('')) && own.covers(real)) {
+    const advice = isLocked
       ? 'copy it in another way, such as with scp'
-      : 'to give it to one machine, send it';
+      : 'if it must leave, name it with --include too';
     throw new SourceError(
       'OWN_DATA',
       `${path} is not shared, because it holds a key, a token, a backup or data of Swarmkeeper; ${advice}`,

@@ -1,6 +1,6 @@
 const WHY: Readonly<Record<string, string>> = {
-  excluded: 'you have excluded them',
-  'excluded-before': 'you have excluded them earlier',
+  excluded: 'excluded by you',
+  'excluded-before': 'excluded earlier',
   secret: 'they may be secret, and stay here unless you tick them',
   received: 'they came to you privately, and stay here unless you tick them',
 };

@@ -9,6 +9,7 @@ import { Peer } from '../../../control/peer.ts';
 import { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import { inProcessScope } from '../../../store/testing/in-process-machine.ts';
 import { EntryLoop } from '../../entry-loop.ts';
+import { PrivateFiles } from '../../private-files.ts';
 import type { SharePathOptions } from '../../share-path.ts';
 import { type WatchOptions, watcherOf } from '../watcher.ts';
 import type { WatcherTime } from './watcher-time.ts';
@@ -92,7 +93,8 @@ export class WatchingPeer implements AsyncDisposable {
     const scope = this.peer.scope.child(time && { clock: time.clock, machine: time.machine });
     this.#opened.push(scope);
     const first = { ...options, pace: { ...(!time && QUICK_PACE), rescanMs: NEVER_MS, ...pace } };
-    const parts = { scope, contents, versions, keys, share, own: undefined, hashes: this.hashes };
+    const privateFiles = new PrivateFiles(this.#root, undefined, scope);
+    const parts = { scope, contents, versions, keys, privateFiles, share, own: undefined, hashes: this.hashes };
     const { source, publishFirst } = watcherOf(saved, first, parts);
     const shared = publishFirst(scope);
     await (time?.passWhile(shared) ?? shared);

@@ -2,13 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { lstatSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
 import { readMemberKey } from '../../cluster/transport/read-member-key.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { lessonUsers } from '../paths/update/testing/lesson-users.ts';
+import { openForDisguisedEdit } from '../store/stage/testing/disguised-edit.ts';
 import { TestSite } from '../urls/testing/test-site.ts';
 import { UrlUser } from '../urls/testing/url-user.ts';
 import { pathOf } from './completion.ts';
@@ -52,6 +53,35 @@ for (const atomic of [false, true]) {
     assert.deepEqual(await removeAsPlanned(pupil.peer, pupil.peer.contents[0].id), { kinds, left: [] });
     assert.deepEqual(readdirSync(pupil.downloads), []);
   });
+}
+
+for (const atomic of [false, true]) {
+  for (const version of ['present', 'previous']) {
+    for (const updates of [0, 2]) {
+      const where = `the ${version} version${atomic ? ' of --atomic' : ''}`;
+      test(`an edit of ${where} that keeps the length and the time survives ${updates} updates and the removal`, async (t) => {
+        const { teacher, pupil } = await teacherAndPupil(t);
+        let number = 0;
+        const getNext = async () => {
+          const sha1 = await teacher.publish({ task: `task ${++number}`, same: 'same' });
+          await pupil.get(sha1, teacher, { update: true, atomic });
+        };
+        await getNext();
+        await getNext();
+        const edit = openForDisguisedEdit(join(pupil.lesson, 'task'));
+        if (version === 'previous') await getNext();
+        edit('mine');
+        for (let count = 0; count < updates; count++) await getNext();
+
+        const { id } = pupil.peer.contents[0];
+        const { id: planId, deleted } = await pupil.peer.planRemoval(id);
+        const textOf = (path: string) => readFileSync(join(pupil.downloads, path), 'utf8');
+        assert.ok(deleted.every(({ path, kind }) => kind === 'work' || textOf(path) !== 'mine 2'));
+        await pupil.peer.remove(id, { deleteFiles: true, planId });
+        assert.deepEqual(filesIn(pupil.downloads).map(textOf), ['mine 2']);
+      });
+    }
+  }
 }
 
 test('the plan has the files of an update under way', async (t) => {
@@ -102,11 +132,7 @@ test('edited, added and shared files stay, also in the folders of replaced files
   await pupil.control.share(join(folder, shared, 'deep/c'));
   const mine = ['exam', ...replaced].flatMap((top) => [`${top}/a`, `${top}/notes`]);
   for (const path of mine) writeFileSync(join(folder, path), 'mine');
-  // This edit keeps the size and the time.
-  const disguised = join(folder, replaced[0], 'b');
-  const { size, atime, mtimeNs } = lstatSync(disguised, { bigint: true });
-  writeFileSync(disguised, 'x'.repeat(Number(size)));
-  utimesSync(disguised, atime, Number(mtimeNs / 1_000n) / 1e6);
+  openForDisguisedEdit(join(folder, replaced[0], 'b'))('x');
 
   const { kinds, left } = await removeAsPlanned(pupil.control, item.id);
   assert.deepEqual(kinds, ['file', 'replaced', 'work']);

@@ -429,11 +429,13 @@ export class ChunkStore {
    * @throws {FileError}
    */
   deletable(leaving: readonly string[] = []): number[] {
-    const { own, verified, edits } = this.#parts;
-    // If all chunks are correct, the other program has changed only the times.
-    const isEdited = (index: number) =>
-      verified.wasChanged(index) || (edits.has(index) && !isComplete(this.#parts, index));
-    return own.deletable(isEdited, leaving);
+    return this.#parts.own.deletable((index) => this.mayBeEdited(index), leaving);
+  }
+
+  /** Returns whether another program has changed a file, unless its chunks were found right since. @throws {FileError} */
+  mayBeEdited(index: number): boolean {
+    const { verified, edits } = this.#parts;
+    return verified.wasChanged(index) || (edits.has(index) && !isComplete(this.#parts, index));
   }
 
   /** Returns where a file is now, and whether that is the name of a part. */

@@ -17,6 +17,7 @@ import {
 } from '../work-folders/entries.ts';
 import type { KeptFiles } from '../work-folders/kept-files.ts';
 import { parentOf } from '../work-folders/paths.ts';
+import { hasMark, markedEntry, withoutStamp } from '../work-folders/stamps.ts';
 import type { WorkDisks } from '../work-folders/work-disks.ts';
 import type { ArrivingFile, Change, Displaced, TouchedFile } from './change.ts';
 import { mayBeDatabase, requireMovable } from './open-databases.ts';
@@ -109,7 +110,8 @@ export class TreeChange {
     const companions = presentCompanions(tree, path);
     const isOld = (each: string) => {
       const there = tree.look(each);
-      return !there?.isFile() || members.some((old) => old.path === each && old.mark === markOf(tree.at(each), there));
+      if (!there?.isFile()) return true;
+      return members.some((old) => old.path === each && hasMark(markedEntry(tree.at(each), there), old.mark));
     };
     // A lone companion may be left from a run that was interrupted after it had renamed the database.
     const isBegun = kept.list(tree).some((each) => each.path === path);
@@ -199,7 +201,7 @@ export class TreeChange {
     const { tree, kept } = this.#options;
     const there = tree.look(path);
     if (!there) return false;
-    if (markOf(tree.at(path), there) === mark) return true;
+    if (hasMark(markedEntry(tree.at(path), there), mark)) return true;
     kept.keep(tree, { path, why: there.isDirectory() ? 'added' : why, reserved: this.#reserved });
     return false;
   }
@@ -210,7 +212,8 @@ export class TreeChange {
     const { path, mark, why } = displaced;
     const retired = this.#retired(displaced);
     const [from, there] = [retired.at(slotOf(displaced)), retired.look(slotOf(displaced))];
-    if (there && markOf(from, there) !== mark) kept.keep(tree, { from, path, why, reserved: this.#reserved });
+    if (!there || (mark !== undefined && markOf(from, there) === withoutStamp(mark))) return;
+    kept.keep(tree, { from, path, why, reserved: this.#reserved });
   }
 
   /** Returns the place for what is retired from a path. */

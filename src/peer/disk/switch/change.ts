@@ -1,13 +1,17 @@
 import type { WantedAttributes } from '../work-folders/entries.ts';
 import type { Marks } from '../work-folders/hidden-tree.ts';
 import type { KeptFile } from '../work-folders/kept-files.ts';
+import { withoutStamp } from '../work-folders/stamps.ts';
 
 // What a switch does to a folder, as plain data that the journal can hold. The paths are as in ../work-folders/paths.ts.
 
 /** A file or link that must give up its path. */
 export interface Displaced {
   readonly path: string;
-  /** Its `markOf` if this peer wrote it and nobody has changed it. Anything else at the path is the user's work. */
+  /**
+   * Its `markOf` if this peer wrote it and nobody has changed it. Anything else at the path is the user's work. A stamp
+   * counts until the entry has moved.
+   */
   readonly mark?: string | undefined;
   /** Why it is kept if it has no such mark. */
   readonly why: KeptFile['why'];
@@ -53,6 +57,6 @@ export function changedPaths({ leaving, goneFolders, newFolders, arriving }: Cha
 /** Returns the entries of the old version that a change takes out. */
 export function retiredBy({ leaving, arriving }: Change): Marks {
   return [...leaving, ...arriving].flatMap(({ path, mark, becomes }) =>
-    mark === undefined || becomes ? [] : [[path, mark] as const],
+    mark === undefined || becomes ? [] : [[path, withoutStamp(mark)] as const],
   );
 }

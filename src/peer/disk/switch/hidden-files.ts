@@ -6,6 +6,7 @@ import { look } from '../work-folders/entries.ts';
 import { isPeersEntry, knownEntries, type Marks } from '../work-folders/hidden-tree.ts';
 import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../work-folders/place.ts';
 import { asBytes } from '../work-folders/raw-names.ts';
+import { EDITED_MARK } from '../work-folders/stamps.ts';
 import { VersionFolders } from '../work-folders/version-folders.ts';
 import { WorkDisks } from '../work-folders/work-disks.ts';
 import { phaseOf, previousMarks } from './work-folder.ts';
@@ -20,7 +21,8 @@ export interface HiddenFiles {
   readonly folders: string[];
 }
 
-export function hiddenFilesOf(place: Place): HiddenFiles {
+/** @param edited see `VersionFolders.disown` */
+export function hiddenFilesOf(place: Place, edited: readonly string[]): HiddenFiles {
   const { beside, inside } = workFoldersOf(place);
   const disks = look(beside) || look(inside) ? new WorkDisks(place) : undefined;
   const main = disks?.main ?? beside;
@@ -46,7 +48,9 @@ export function hiddenFilesOf(place: Place): HiddenFiles {
   const versions = new VersionFolders(place);
   if (versions.shown !== undefined) found.records.push(...filesBelow(pathOfPlace(place)));
   for (const number of versions.numbers()) {
-    for (const file of peersFiles(versions.folderOf(number), versions.marksOf(number) ?? [])) found.versions.push(file);
+    const disowned = number === versions.shown ? edited.map((path) => [path, EDITED_MARK] as const) : [];
+    const known = [...(versions.marksOf(number) ?? []), ...disowned];
+    for (const file of peersFiles(versions.folderOf(number), known)) found.versions.push(file);
     found.records.push(...filesBelow(versions.marksFile(number)));
   }
   return found;

@@ -41,6 +41,12 @@ export function readRetired(path: string): PreviousVersion['retired'] {
   return parseRecord(path, readFileSync(path, 'utf8'), { parse });
 }
 
+/** Replaces the marks in the record of a previous version. @throws {UpdateError} BAD_WORK_FOLDER */
+export function writeRetired(path: string, retired: PreviousVersion['retired']): void {
+  const parse = (record: unknown) => record as PreviousVersion;
+  writeRecord(path, { ...parseRecord(path, readFileSync(path, 'utf8'), { parse }), retired });
+}
+
 /** @throws {UpdateError} BAD_WORK_FOLDER */
 export function parseRecord<Record>(path: string, text: string, schema: { parse(value: unknown): Record }): Record {
   let isNewer = false;

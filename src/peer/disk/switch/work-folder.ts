@@ -8,7 +8,14 @@ import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { codeOf } from '../system-errors.ts';
 import { look, RealTree, type SwitchCalls, syncEntries } from '../work-folders/entries.ts';
-import { deleteTree, dissolveTree, knownEntries, type Marks, type Stranger } from '../work-folders/hidden-tree.ts';
+import {
+  deleteTree,
+  dissolveTree,
+  knownEntries,
+  type Marks,
+  type Stranger,
+  withNewMarks,
+} from '../work-folders/hidden-tree.ts';
 import { type KeptFile, KeptFiles } from '../work-folders/kept-files.ts';
 import {
   bringToTheirDisks,
@@ -20,13 +27,22 @@ import { moveEntry } from '../work-folders/move-entry.ts';
 import { parentOf } from '../work-folders/paths.ts';
 import type { Place } from '../work-folders/place.ts';
 import { ReplacedFolders } from '../work-folders/replaced-folders.ts';
+import { addStamp, type ChangeMark, changedMark } from '../work-folders/stamps.ts';
 import { Trash } from '../work-folders/trash.ts';
 import { VersionFolders } from '../work-folders/version-folders.ts';
 import { WorkDisks } from '../work-folders/work-disks.ts';
 import { applyAttributes, TreeChange } from './apply-change.ts';
 import { Bases } from './bases.ts';
 import { type Change, changedPaths, retiredBy } from './change.ts';
-import { type Journal, type PreviousVersion, readJournal, readPrevious, readRetired, writeRecord } from './journal.ts';
+import {
+  type Journal,
+  type PreviousVersion,
+  readJournal,
+  readPrevious,
+  readRetired,
+  writeRecord,
+  writeRetired,
+} from './journal.ts';
 
 /** The journal has the name of the last step that is complete and durable. */
 const PHASES = ['begun', 'removed', 'added'] as const;
@@ -122,6 +138,24 @@ export class WorkFolder {
   previousTree({ at }: PreviousVersion, path: string): RealTree {
     if (at !== undefined) return new RealTree(join(this.#place.folder, at), this.#place.savedAs);
     return new RealTree(join(this.disks.folderFor(path), 'previous', 'files'));
+  }
+
+  /** Returns the present marks of the files in `previousTree`. A version of `--atomic` keeps its own. */
+  retiredMarks({ at, retired }: PreviousVersion): Marks {
+    const number = this.versions.numbers().find((each) => this.versions.targetOf(each) === at);
+    return (number === undefined ? undefined : this.versions.marksOf(number)) ?? retired;
+  }
+
+  /** Changes the marks of the hidden files of earlier versions. */
+  changeHiddenMarks(change: ChangeMark): void {
+    const record = this.#previousRecord;
+    this.versions.changeHiddenMarks(change);
+    if (this.versions.shown !== undefined || !look(record)) return;
+    const trees = this.disks.all.map((work) => new RealTree(join(work, 'previous', 'files')));
+    const newMark = (path: string, mark: string): string =>
+      changedMark(trees.find((tree) => tree.look(path)) ?? trees[0], path, mark, change);
+    const changed = withNewMarks(readRetired(record), newMark);
+    if (changed) writeRetired(record, changed);
   }
 
   /** Returns a free path next to the work folder, such as `scans (replaced 2026-03-31)`. */
@@ -255,6 +289,7 @@ export class WorkFolder {
       const at = (await this.previous())?.at;
       this.versions.dropOthers(this.#kept, (number) => number === shown - 1 || this.versions.targetOf(number) === at);
     }
+    this.changeHiddenMarks(addStamp);
     const refused = applyAttributes(change, this.#live());
     const number = this.versions.shown;
     const folder = number === undefined ? this.#place.folder : this.versions.folderOf(number);

@@ -3,15 +3,16 @@ import { dirname, posix } from 'node:path';
 import { isDeletedName } from '../deleted-names.ts';
 import { codeOf } from '../system-errors.ts';
 import { hasCacheName, isCacheFolder } from './cache-names.ts';
-import { FOLDER_MARK, look, markOf, unlock, whileWritable } from './entries.ts';
+import { FOLDER_MARK, look, unlock, whileWritable } from './entries.ts';
 import type { Conflict } from './kept-files.ts';
 import { withParents } from './paths.ts';
 import { asBytes, namesIn, raw } from './raw-names.ts';
+import { hasMark, markedEntry } from './stamps.ts';
 import { Trash } from './trash.ts';
 
 // Deletes the trees that updates keep out of sight.
 
-/** The entries that this peer put into a tree: their paths and their `markOf`. */
+/** The entries that this peer put into a tree: their paths and their `markOf`, which may have a stamp (stamps.ts). */
 export type Marks = readonly (readonly [path: string, mark: string])[];
 
 /** What a tree held when this peer last looked: `markOf` by '/' and the path inside it, as bytes. */
@@ -34,10 +35,16 @@ export function knownEntries(marks: Marks): KnownEntries {
   return new Map([['', FOLDER_MARK], ...all.map(([path, mark]) => [asBytes(`/${path}`), mark] as const)]);
 }
 
+/** Returns undefined if all marks stay as they are. */
+export function withNewMarks(marks: Marks, newMark: (path: string, mark: string) => string): Marks | undefined {
+  const changed = marks.map(([path, mark]) => [path, newMark(path, mark)] as const);
+  return changed.some(([, mark], at) => mark !== marks[at][1]) ? changed : undefined;
+}
+
 /** Returns whether `dissolveTree` deletes an entry. @param inside its key in `known` */
 export function isPeersEntry(known: KnownEntries, inside: string, path: string | Buffer, stats: BigIntStats): boolean {
   const isCache = stats.isDirectory() ? isCacheFolder(inside) : stats.isFile() && hasCacheName(inside);
-  return isCache || markOf(path, stats) === known.get(inside);
+  return isCache || hasMark(markedEntry(path, stats), known.get(inside));
 }
 
 /** Deletes a tree that no other program has ever seen. @param top inside a hidden folder of this peer */

@@ -29,10 +29,11 @@ import {
   unlessUnsupported,
   type WantedAttributes,
 } from './entries.ts';
-import { deleteTree, dissolveTree, knownEntries, type Marks, type Stranger } from './hidden-tree.ts';
+import { deleteTree, dissolveTree, knownEntries, type Marks, type Stranger, withNewMarks } from './hidden-tree.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { hiddenName, type Place, pathOfPlace } from './place.ts';
 import { asBytes } from './raw-names.ts';
+import { type ChangeMark, changedMark, EDITED_MARK } from './stamps.ts';
 import { deleteWhatIsPossible, Trash } from './trash.ts';
 import { openOwnFolder } from './work-disks.ts';
 
@@ -135,6 +136,28 @@ export class VersionFolders {
   marksOf(number: number): Marks | undefined {
     const path = this.marksFile(number);
     return look(path) && JSON.parse(readFileSync(path, 'utf8'));
+  }
+
+  /** Takes note of files in the shown version that the user has edited, even if their marks do not tell. */
+  disown(paths: readonly string[]): void {
+    const { shown } = this;
+    const edited = new Set(paths);
+    if (shown === undefined || edited.size === 0) return;
+    this.#rewriteMarks(shown, (path, mark) => (edited.has(path) ? EDITED_MARK : mark));
+  }
+
+  /** Changes the marks of all versions that are not shown. */
+  changeHiddenMarks(change: ChangeMark): void {
+    const { shown } = this;
+    for (const number of this.numbers().filter((each) => each !== shown)) {
+      const tree = new RealTree(this.folderOf(number));
+      this.#rewriteMarks(number, (path, mark) => changedMark(tree, path, mark, change));
+    }
+  }
+
+  #rewriteMarks(number: number, newMark: (path: string, mark: string) => string): void {
+    const changed = withNewMarks(this.marksOf(number) ?? [], newMark);
+    if (changed) replaceFileSync(this.marksFile(number), JSON.stringify(changed));
   }
 
   /** Switches the link. */

@@ -10,6 +10,7 @@ import { UpdateError } from '../../disk/switch/update-error.ts';
 import { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { codeOf } from '../../disk/system-errors.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
+import { addStamp, dropStamp } from '../../disk/work-folders/stamps.ts';
 import { hasHash, hashOfPiece } from '../piece-hash.ts';
 import { EarlierFiles } from '../reuse/earlier-files.ts';
 import { type ChunkFindings, NO_FINDINGS, type Sought } from '../reuse/earlier-messages.ts';
@@ -174,12 +175,23 @@ export class LockedPlace {
   }
 
   async revert(old: LiveRecord): Promise<HandOver & { readonly lacking: string[] }> {
-    const previous = (await this.#work.previous())!;
+    const work = this.#work;
     this.#requireNoSwitch();
-    this.#work.dropStaged();
-    const update = this.#begin({ old, next: recordOf(previous, this.#work.bases), isRevert: true });
-    this.#isSwitching = true;
-    return await update.revert(previous);
+    work.dropStaged();
+    // The hidden files are about to get second names.
+    work.changeHiddenMarks(dropStamp);
+    try {
+      const previous = (await work.previous())!;
+      const update = this.#begin({ old, next: recordOf(previous, work.bases), isRevert: true });
+      this.#isSwitching = true;
+      return await update.revert({ ...previous, retired: work.retiredMarks(previous) });
+    } catch (error) {
+      if (!work.hasJournal) {
+        work.dropStaged();
+        work.changeHiddenMarks(addStamp);
+      }
+      throw error;
+    }
   }
 
   /** Call this once the database has what was handed over. */

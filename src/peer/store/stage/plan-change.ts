@@ -4,6 +4,7 @@ import type { ArrivingFile, Change, Displaced, Touched, TouchedFile } from '../.
 import type { TreeFolder, TreeLink } from '../../disk/tree/tree.ts';
 import { FOLDER_MARK, linkMark, type WantedAttributes } from '../../disk/work-folders/entries.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
+import { hasMark, stampedMark } from '../../disk/work-folders/stamps.ts';
 import type { VersionTree } from '../../disk/work-folders/version-folders.ts';
 import { isPublishers } from '../ownership/owner.ts';
 import { modeOfCopy } from '../source-attributes.ts';
@@ -173,8 +174,10 @@ export class ChangePlan {
     const { live, old, withheld } = this.#options;
     const copy = withheld.earlier.get(path);
     // A folder leaves only once it is empty, because the user may have put files there.
-    if (copy && copy.mark !== FOLDER_MARK)
-      return { path, mark: live.lookAgain(path)?.mark === copy.mark ? copy.mark : undefined, why: 'edited' };
+    if (copy && copy.mark !== FOLDER_MARK) {
+      const now = live.lookAgain(path);
+      return { path, mark: now && hasMark(now, copy.mark) ? copy.mark : undefined, why: 'edited' };
+    }
     const link = this.#oldLinks.get(path);
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
     const index = old.indexOf(path);
@@ -185,7 +188,7 @@ export class ChangePlan {
     const owner = index === undefined ? 'user' : old.ownerOf(index, seen);
     const isCache = !isPublishers(owner) && isProgramCache(live, path, seen);
     if (isCache) this.caches.push(path);
-    const mark = (isCache || isPublishers(owner)) && { mark: seen.mark };
+    const mark = (isCache || isPublishers(owner)) && { mark: stampedMark(seen) };
     return { path, ...mark, why: owner === 'user' ? 'added' : 'edited' };
   }
 

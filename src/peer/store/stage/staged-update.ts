@@ -99,7 +99,7 @@ export class StagedUpdate {
     this.liveFolder = this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder;
     this.#live = new LiveFiles(this.liveFolder, calls.isHole);
     ({ old: this.old, next: this.next } = bothVersions(place, options.old, next, this.#live));
-    this.#withheld = new WithheldCopies(work.withheldList, this.old, this.next, this.#live);
+    this.#withheld = new WithheldCopies(work.withheldList, this.old, this.next, this.#live, this.#isAtomic);
     // Without the old modes and times, nothing would show which files keep theirs.
     const hasAttributes = this.old.record.isApplied && this.old.manifestBytes !== undefined;
     const mayKeep = hasAttributes && !this.#isAtomic && !options.isRevert && !next.keepsUnchanged;
@@ -390,6 +390,14 @@ export class StagedUpdate {
     const hasSameManifest = Buffer.compare(next.manifestBytes ?? NOTHING, old.manifestBytes ?? NOTHING) === 0;
     const isRepair = !this.#options.old || (next.sha1 === old.sha1 && hasSameManifest);
     const former = versions.shown;
+    const moved = new Map(
+      indexesThat((where) => where === 'live')
+        .map((at) => [files.originOf(at), next.pathOf(at)] as const)
+        .filter(([from, to]) => from !== to),
+    );
+    const unmarked = [...planned.leaving, ...planned.arriving].flatMap(({ path, mark }) => (mark ? [] : path));
+    const isLacking = (path: string): boolean => old.indexOf(path) !== undefined && !moved.has(path);
+    if (former !== undefined) versions.disown([...unmarked.filter(isLacking), ...this.#withheld.edited()]);
     const change = this.#isAtomic ? NO_CHANGE : planned;
     const whole = () => plan.whole(locations, tree, (path, name) => disks.stagedPath(path, name));
     const isNewFolder = this.#isAtomic && (!isRepair || changedPaths(planned).length > 0);
@@ -415,21 +423,13 @@ export class StagedUpdate {
         have: textOf(files.have.bytes),
       },
     };
-    const lacking = [...planned.leaving, ...planned.arriving].filter(({ mark }) => mark === undefined);
-    const moved = new Map(
-      indexesThat((where) => where === 'live')
-        .map((at) => [files.originOf(at), next.pathOf(at)] as const)
-        .filter(([from, to]) => from !== to),
-    );
     this.#withheld.save();
     const switched = await work.switchTo(journal, {
       ...storedOf(old, old.record.version, folderOwner, work.bases),
       retired,
       moved: this.#isAtomic ? [] : [...moved],
       at: former === undefined ? keptIn : versions.targetOf(former),
-      lacking: [...lacking.map(({ path }) => path), ...plan.caches].filter(
-        (path) => old.indexOf(path) !== undefined && !moved.has(path),
-      ),
+      lacking: [...unmarked, ...plan.caches].filter(isLacking),
     });
     const verified = { next, live, hasSeenAll: this.#looksForEdits };
     const handOver = handOverOf(place, switched, isProven ? verified : undefined);

@@ -9,6 +9,7 @@ import { orNothing } from '../../disk/system-errors.ts';
 import { databaseOf } from '../../disk/work-folders/database-files.ts';
 import { FOLDER_MARK, linkMark, look } from '../../disk/work-folders/entries.ts';
 import { withParents } from '../../disk/work-folders/paths.ts';
+import { stampedMark } from '../../disk/work-folders/stamps.ts';
 import { storedInfo } from '../content-info.ts';
 import { isPublishers } from '../ownership/owner.ts';
 import type { LiveFiles } from './live-files.ts';
@@ -20,7 +21,7 @@ export interface WithheldCopy {
   readonly path: string;
   /** Its path inside the torrent, which this disk may spell differently. */
   readonly inside: string;
-  /** Its `markOf` while it had the publisher's bytes. Missing if the user had edited it. */
+  /** Its `markOf` while it had the publisher's bytes, with a stamp except for `--atomic`. Missing if the user had edited it. */
   readonly mark?: string | undefined;
 }
 
@@ -30,12 +31,14 @@ export class WithheldCopies {
   readonly #list: string;
   readonly #old: LiveVersion;
   readonly #live: LiveFiles;
+  readonly #isAtomic: boolean;
   /** Those that this update leaves, by their paths. The files of the old version have no mark yet. */
   readonly #staying = new Map<string, WithheldCopy>();
 
   /** @param list the file in the work folder */
-  constructor(list: string, old: LiveVersion, next: LocalVersion, live: LiveFiles) {
+  constructor(list: string, old: LiveVersion, next: LocalVersion, live: LiveFiles, isAtomic: boolean) {
     this.#list = list;
+    this.#isAtomic = isAtomic;
     this.#old = old;
     this.#live = live;
     // For a first version, the list is from a download that the user has removed.
@@ -74,6 +77,11 @@ export class WithheldCopies {
     return copies.map(({ path }) => path);
   }
 
+  /** Returns the paths of those that stay, and that the user has edited. */
+  edited(): string[] {
+    return this.#marked().flatMap(({ path, mark }) => (mark === undefined ? path : []));
+  }
+
   /** Call this before the switch. The earlier ones stay in the list, because the switch may never happen. */
   save(): void {
     const copies = new Map(this.earlier);
@@ -90,7 +98,9 @@ export class WithheldCopies {
       if (index === undefined) return seen ? copy : [];
       if (seen?.kind !== 'file') return [];
       const owner = this.#old.ownerOf(index, seen);
-      return owner === 'user' ? [] : { ...copy, mark: isPublishers(owner) ? seen.mark : undefined };
+      // With `--atomic`, each version gives it another name.
+      const mark = this.#isAtomic ? seen.mark : stampedMark(seen);
+      return owner === 'user' ? [] : { ...copy, mark: isPublishers(owner) ? mark : undefined };
     });
   }
 }

@@ -28,7 +28,8 @@ export async function planRemoval(
     // The download folder may be a link.
     for (const [path, kind] of deletable) planned.addPath(kind, join(place.folder, relative(real, path)));
   }
-  const hidden = hiddenFilesOf(place);
+  const edited = there.flatMap((sha1) => contents.find(sha1)?.editsInVersion() ?? []);
+  const hidden = hiddenFilesOf(place, edited);
   const replaced = new ReplacedFolders(place, mainWorkFolder(place));
   // If the user has shared the last content of the place, its versions are the user's.
   const isOriginal = (sha1: string): boolean => database.sharedAs(sha1) === 'originals';

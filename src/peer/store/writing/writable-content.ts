@@ -26,6 +26,7 @@ import type {
   FinishedContent,
   WritingCalls,
 } from '../storage-messages.ts';
+import { unlessFileError } from '../unless-file-error.ts';
 
 /** A group that does not fill up ends this long after its first chunk. */
 const GROUP_MS = 2_000;
@@ -205,12 +206,25 @@ export class WritableContent {
     return found;
   }
 
+  /** Returns the paths of the edited files of an `--atomic` version, as `VersionFolders.disown` takes them. */
+  editsInVersion(): string[] {
+    const { info, store, isAtomic } = this.parts;
+    if (!isAtomic) return [];
+    const isEdited = (index: number): boolean => !unlessFileError(() => !store.mayBeEdited(index));
+    return Array.from(info.files.stored().filter(isEdited), (index) => info.files.textOf(index));
+  }
+
   async deleteFiles(): Promise<void> {
-    const { sha1, store, applied, isAtomic } = this.parts;
+    const { sha1, store, applied, isAtomic, files, info } = this.parts;
     this.#cancelTimer();
     const { indexes, keepsTree } = this.#deletion([sha1]);
     if (applied) await this.#inTurns(applied.deleteAll(indexes, keepsTree));
     else if (!isAtomic) store.deleteFiles(indexes);
+    else {
+      // The version is deleted later, when the rows that show its edits are gone.
+      const { VersionFolders } = await import('../../disk/work-folders/version-folders.ts');
+      new VersionFolders({ folder: files.folder, savedAs: info.files.top }).disown(this.editsInVersion());
+    }
   }
 
   #deletion(leaving: readonly string[]): { readonly indexes: number[]; readonly keepsTree: boolean } {

@@ -1,0 +1,102 @@
+// Edits that keep the length and the time of a file. ../../control/removal.unit.system.test.ts has those in whole peers.
+
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { testManifest } from '../../base/manifest/testing/test-manifest.ts';
+import { filesBelow } from '../../disk/files-below.ts';
+import { phaseOf } from '../../disk/switch/work-folder.ts';
+import { deleteTree } from '../../disk/work-folders/hidden-tree.ts';
+import { workFoldersOf } from '../../disk/work-folders/place.ts';
+import { openForDisguisedEdit } from './testing/disguised-edit.ts';
+import { DiskSteps } from './testing/disk-steps.ts';
+import { TestPlace } from './testing/test-place.ts';
+
+const lesson = (files: Record<string, string>, withheld?: string[]) =>
+  testManifest(files, { name: 'lesson', withheld });
+const version = (number: number) => lesson({ task: `task ${number}`, hint: `hint ${number}`, same: 'same' });
+
+async function downloaded(isAtomic: boolean, disk?: DiskSteps): Promise<TestPlace> {
+  const place = new TestPlace(() => disk?.calls ?? {});
+  place.style = { isAtomic };
+  await place.update(version(1));
+  return place;
+}
+
+/** Pushes out all old versions, and returns the texts of the files that were kept as the user's. */
+async function keptInTheEnd(place: TestPlace): Promise<string[]> {
+  for (const number of [7, 8]) await place.update(version(number));
+  const { folder } = place.place;
+  const visible = readdirSync(folder).filter((name) => !name.startsWith('.'));
+  const files = visible.flatMap((name) => [...filesBelow(join(folder, name))]);
+  return files.filter(({ path }) => path.includes('(edited')).map(({ path }) => readFileSync(path, 'utf8'));
+}
+
+for (const isAtomic of [false, true]) {
+  const style = isAtomic ? 'with --atomic' : 'without --atomic';
+
+  test(`${style}, a revert does not take an edit for the previous version, and keeps it`, async () => {
+    const place = await downloaded(isAtomic);
+    const edit = openForDisguisedEdit(join(place.top, 'task'));
+    await place.update(version(2));
+    edit('mine');
+    if (isAtomic) await assert.rejects(place.revert(), { code: 'NO_PREVIOUS' });
+    else assert.deepEqual((await place.revert()).lacking, ['lesson/task']);
+    assert.deepEqual(await keptInTheEnd(place), ['mine 1']);
+  });
+
+  test(`${style}, an edit is kept if the next version has left out its file`, async () => {
+    const place = await downloaded(isAtomic);
+    openForDisguisedEdit(join(place.top, 'task'))('mine');
+    await place.update(lesson({ same: 'same' }, ['task']));
+    assert.deepEqual(await keptInTheEnd(place), ['mine 1']);
+  });
+
+  test(`${style}, the links of a revert that is killed at any step pass for no edits`, async (t) => {
+    const disk = new DiskSteps(t);
+    for (let [step, isHit] = [0, true]; isHit; step++) {
+      const place = await downloaded(isAtomic, disk);
+      await place.update(version(2));
+      isHit = await disk.withMishap(step, 'kill', () => place.revert());
+      assert.deepEqual(await keptInTheEnd(place), [], `at step ${step}`);
+      deleteTree(place.place.folder);
+    }
+  });
+}
+
+test('an edit of the previous version is kept after a revert was refused', async () => {
+  const place = await downloaded(true);
+  const edit = openForDisguisedEdit(join(place.top, 'task'));
+  await place.update(version(2));
+  const hint = join(place.place.folder, '.swarmkeeper-versions-lesson/1/lesson/hint');
+  openForDisguisedEdit(hint)('also');
+  await assert.rejects(place.revert(), { code: 'NO_PREVIOUS' });
+  edit('mine');
+  assert.deepEqual(await keptInTheEnd(place), ['also 1', 'mine 1']);
+});
+
+test('an edit of a copy that an earlier version has left out is kept', async () => {
+  const place = await downloaded(false);
+  await place.update(lesson({ same: 'same' }, ['task']));
+  openForDisguisedEdit(join(place.top, 'task'))('mine');
+  assert.deepEqual(await keptInTheEnd(place), ['mine 1']);
+});
+
+test('an edit is kept if an interrupted switch has not replaced its file yet', async (t) => {
+  const disk = new DiskSteps(t);
+  let edits = 0;
+  for (let [step, isHit] = [0, true]; isHit; step++) {
+    const place = await downloaded(false, disk);
+    const task = join(place.top, 'task');
+    isHit = await disk.withMishap(step, 'kill', () => place.update(version(2)));
+    const isInterrupted = phaseOf(workFoldersOf(place.place).beside) !== undefined;
+    if (isInterrupted && existsSync(task) && readFileSync(task, 'utf8') === 'task 1') {
+      edits++;
+      openForDisguisedEdit(task)('mine');
+      assert.deepEqual(await keptInTheEnd(place), ['mine 1'], `at step ${step}`);
+    }
+    rmSync(place.place.folder, { recursive: true });
+  }
+  assert.ok(edits > 0);
+});

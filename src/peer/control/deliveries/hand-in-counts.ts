@@ -3,6 +3,7 @@
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Lack, lacksInWords } from '../../base/lacks.ts';
+import { REPLACED_ENDING } from '../../disk/work-folders/replaced-names.ts';
 import { pathOf } from '../completion.ts';
 import { type Answerer, type Collection, type HandInState, hasArrived, stateOf } from './hand-ins.ts';
 
@@ -28,9 +29,6 @@ export interface ListedAnswer {
   readonly lacks?: Lack[] | undefined;
   readonly isUnchanged: boolean;
 }
-
-/** What an update adds to the name of the folder with the files that it has replaced. */
-const REPLACED = / \(replaced \d{4}-\d\d-\d\d(?:, \d+)?\)/;
 
 const REASONS: Readonly<Record<Exclude<HandInState, 'done'>, string>> = {
   none: 'has handed in nothing',
@@ -80,8 +78,8 @@ export async function earlierVersionsOf(answers: readonly ListedAnswer[]): Promi
     // The user may have moved the folder, and the answer says so.
     const names = await readdir(folder).catch((): string[] => []);
     const replaced = Map.groupBy(
-      names.filter((name) => REPLACED.test(name)),
-      (name) => name.replace(REPLACED, ''),
+      names.filter((name) => REPLACED_ENDING.test(name)),
+      (name) => name.replace(REPLACED_ENDING, ''),
     );
     for (const { id, path } of some)
       found.set(

@@ -27,6 +27,7 @@ import { moveEntry } from '../work-folders/move-entry.ts';
 import { parentOf } from '../work-folders/paths.ts';
 import type { Place } from '../work-folders/place.ts';
 import { ReplacedFolders } from '../work-folders/replaced-folders.ts';
+import { replacedEnding } from '../work-folders/replaced-names.ts';
 import { addStamp, type ChangeMark, changedMark } from '../work-folders/stamps.ts';
 import { Trash } from '../work-folders/trash.ts';
 import { VersionFolders } from '../work-folders/version-folders.ts';
@@ -160,10 +161,9 @@ export class WorkFolder {
 
   /** Returns a free path next to the work folder, such as `scans (replaced 2026-03-31)`. */
   visiblePath(isFolder: boolean): string {
-    const now = new Date(this.#scope.clock.unixMs());
-    const day = new Date(now.getTime() - now.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+    const unixMs = this.#scope.clock.unixMs();
     for (let number = 1; ; number++) {
-      const ending = ` (replaced ${day}${number > 1 ? `, ${number}` : ''})`;
+      const ending = replacedEnding(unixMs, number);
       const path = join(dirname(this.path), withEnding(this.#place.savedAs, ending, !isFolder));
       if (!look(path)) return relative(this.#place.folder, path).replaceAll(sep, '/');
     }

@@ -12,13 +12,14 @@ import { fileProblem } from '../../../runtime/files/file-problem.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { identityOf, isNumber } from '../file-identity.ts';
 import { codeOf, orNothing } from '../system-errors.ts';
+import { REPLACED_ENDING } from '../work-folders/replaced-names.ts';
 import { SourceError } from './source.ts';
 import { namesBelow } from './source-links.ts';
 
 /** It ends the names of the files, so that no release writes to those of another format. */
 const FORMAT = 1;
 /** What an update adds to the name of something that it replaces, or moves aside. */
-const ENDING = / \((?:replaced \d{4}-\d\d-\d\d(?:, \d+)?|(?:edited|yours)(?: \d+)?)\)/;
+const ENDING = new RegExp(String.raw`${REPLACED_ENDING.source}| \((?:edited|yours)(?: \d+)?\)`);
 
 /** Plain data, which can cross threads. */
 export interface ReceivedItems {

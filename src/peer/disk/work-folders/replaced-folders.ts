@@ -8,9 +8,7 @@ import { orNothing } from '../system-errors.ts';
 import { markOf, whileWritable } from './entries.ts';
 import type { Marks } from './hidden-tree.ts';
 import type { Place } from './place.ts';
-
-/** What an update adds to the name of the folder with the files that it has replaced. */
-const REPLACED_ENDING = / \(replaced \d{4}-\d\d-\d\d(?:, \d+)?\)/g;
+import { REPLACED_ENDING } from './replaced-names.ts';
 
 /** `stampOf` by the path in the download folder. */
 type Stamps = Record<string, string>;
@@ -35,7 +33,7 @@ export class ReplacedFolders {
   get paths(): string[] {
     const parent = dirname(this.#work);
     const isOurs = (name: string): boolean => {
-      const ending = name.match(REPLACED_ENDING)?.at(-1);
+      const ending = name.match(new RegExp(REPLACED_ENDING, 'g'))?.at(-1);
       return (
         ending !== undefined && [true, false].some((isFile) => withEnding(this.#place.savedAs, ending, isFile) === name)
       );

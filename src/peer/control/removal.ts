@@ -37,7 +37,8 @@ export async function planRemoval(leaving: Leaving): Promise<RemovalPlan> {
   await entry.versions.requireDisks();
   const { place, next, present } = entry;
   const endsUpdate = next !== undefined && sha1s.some((sha1) => sha1 === next || sha1 === present);
-  const stored = await peer.manager.storage.planRemoval({ place, sha1s, endsUpdate });
+  const repaired = next === present ? next : undefined;
+  const stored = await peer.manager.storage.planRemoval({ place, sha1s, endsUpdate, sha1: repaired });
   const files = [...stored.deleted, ...fetchedFiles(leaving)];
   const inside = (path: string): string => relative(place.folder, path).replaceAll(sep, '/');
   // The store cannot tell the copy of a URL's file from that of an upload.
@@ -57,10 +58,6 @@ export async function planRemoval(leaving: Leaving): Promise<RemovalPlan> {
  * @throws {PeerError} CHANGED if other files would be deleted by now
  */
 export async function requirePlan(leaving: Leaving, confirmed: string): Promise<void> {
-  const entry = entryOf(leaving);
-  // A repair closes the files that it replaces, so no plan has them until it is cancelled.
-  const isRepair = entry?.next !== undefined && entry.next === entry.present;
-  if (isRepair) await entry.cancel();
   const { id } = await planRemoval(leaving);
   if (id === confirmed) return;
   const message = 'its files have changed since they were listed, so it was not removed; look at the list again';

@@ -163,15 +163,38 @@ test('a file that changes after the plan stops the removal, and one that appears
   assert.deepEqual(pupil.entries(), { a: 'ONE', late: 'mine' });
 });
 
-test('a repair deletes nothing that the plan lacks', async (t) => {
+for (const atomic of [false, true]) {
+  test(`the first plan during a repair${atomic ? ' of --atomic' : ''} is the one that is carried out`, async (t) => {
+    const { teacher, pupil } = await teacherAndPupil(t);
+    const sha1 = await teacher.publish({ a: 'task', b: 'two', link: '-> b' });
+    const { id } = await pupil.get(sha1, teacher, { update: atomic, atomic });
+    await teacher.peer.close();
+    openForDisguisedEdit(join(pupil.lesson, 'a'))('mine');
+    await pupil.start(sha1, undefined, { update: true });
+    await pupil.peer.pause(id);
+    const plan = await pupil.peer.planRemoval(id);
+    assert.deepEqual(await pupil.peer.planRemoval(id), plan);
+    const before = filesIn(pupil.downloads);
+    await pupil.peer.remove(id, { deleteFiles: true, planId: plan.id });
+    const textOf = (path: string) => readFileSync(join(pupil.downloads, path), 'utf8');
+    assert.deepEqual(filesIn(pupil.downloads).map(textOf), ['mine']);
+    assert.deepEqual(
+      plan.deleted.map(({ path }) => path).sort(),
+      before.filter((path) => !path.endsWith('lesson/a')),
+    );
+  });
+}
+
+test('a repair continues after a look at the plan', async (t) => {
   const { teacher, pupil } = await teacherAndPupil(t);
   const { id, sha1 } = await pupil.get(await teacher.publish({ a: 'one', b: 'two' }), teacher);
-  await teacher.peer.close();
+  await teacher.peer.pause(sha1);
   writeFileSync(join(pupil.lesson, 'a'), 'mine');
   await pupil.start(sha1, undefined, { update: true });
-  const { id: planId } = await pupil.peer.planRemoval(id);
-  await assert.rejects(pupil.peer.remove(id, { deleteFiles: true, planId }), { code: 'CHANGED' });
-  assert.deepEqual(await removeAsPlanned(pupil.peer, id), { kinds: ['file'], left: ['lesson/a'] });
+  await pupil.peer.planRemoval(id);
+  await teacher.peer.resume(sha1);
+  await pupil.get(sha1, teacher, { update: true });
+  assert.deepEqual(pupil.entries(), { a: 'one', 'a (edited)': 'mine', b: 'two' });
 });
 
 for (const atomic of [false, true]) {

@@ -94,6 +94,8 @@ export interface Removal {
   readonly sha1s: readonly string[];
   /** True if the update under way ends too. */
   readonly endsUpdate: boolean;
+  /** The content that a repair has closed. The plan opens it, so the other calls for this sha1 wait (`inOrderOfContent`). */
+  readonly sha1?: string | undefined;
 }
 
 /**

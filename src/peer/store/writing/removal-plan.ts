@@ -8,13 +8,33 @@ import { orNothing } from '../../disk/system-errors.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { ReplacedFolders } from '../../disk/work-folders/replaced-folders.ts';
 import { mainWorkFolder } from '../../disk/work-folders/work-disks.ts';
+import { storedInfo } from '../content-info.ts';
 import type { PeerDatabase } from '../database.ts';
+import { storedVersion } from '../earlier-version.ts';
 import { PlannedFiles } from '../planned-files.ts';
 import type { PlannedRemoval, Removal } from '../storage-messages.ts';
 import type { OpenContents } from './open-contents.ts';
 
 /** @throws {FileError} */
 export async function planRemoval(
+  database: PeerDatabase,
+  removal: Removal,
+  contents: OpenContents,
+): Promise<PlannedRemoval> {
+  const { sha1 } = removal;
+  const closed = sha1 === undefined || contents.find(sha1) ? undefined : storedVersion(database, sha1);
+  if (!closed) return await planWithOpenContents(database, removal, contents);
+  // The removal ends the repair, and then opens this content in the same way.
+  const wanted = { sha1: closed.sha1, folder: closed.folder, metainfo: closed.metainfo };
+  contents.open({ ...wanted, saveAs: removal.place.savedAs }, storedInfo(wanted));
+  try {
+    return await planWithOpenContents(database, removal, contents);
+  } finally {
+    contents.close(closed.sha1);
+  }
+}
+
+async function planWithOpenContents(
   database: PeerDatabase,
   { place, sha1s, endsUpdate }: Removal,
   contents: OpenContents,

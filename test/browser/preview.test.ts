@@ -108,6 +108,11 @@ test('the preview of a share', { skip: browserMissing }, async (t) => {
       await confirmPreview(page);
       await button(page, 'Stop sharing talk').waitFor();
       assert.doesNotMatch((await readdir(service.status.uploads, { recursive: true })).join(), /id_rsa/);
+      await button(page, 'Stop sharing talk').click();
+      await see(page, 'copy of your upload');
+      await button(page, 'Remove and delete').click();
+      await page.getByText('No longer shared').waitFor();
+      await waitFor('the copy to go', async () => !(await readdir(service.status.uploads)).includes('talk'));
 
       const { id } = await peer.share(room.path('teacher/exam'));
       await page.goto(url.replace(/share$/, `downloads/${id}`));

@@ -2,8 +2,8 @@
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
-import { peer } from '../live/peer-live.ts';
 import { showPreview } from '../preview/open-previews.ts';
+import { isUploaded } from '../share/uploaded-copies.ts';
 
 const TITLE = 'Send a correction';
 
@@ -27,8 +27,4 @@ function canCorrect(content: PeerContentView): boolean {
   if (!delivery || !isShared || isUploaded(content)) return false;
   if (delivery.state === 'withdrawn') return false;
   return sentBy !== undefined || (!following && delivery.mode !== 'plain');
-}
-
-function isUploaded({ folder, isShared }: PeerContentView): boolean {
-  return isShared === true && folder === peer.status.value!.uploads;
 }

@@ -92,7 +92,12 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
         This peer stops downloading and uploading {isOne ? <bdi class="wrap">{first.name ?? first.sha1}</bdi> : 'them'}.
         {!deletesFiles && ' The files stay on the disk.'}
       </p>
-      {areUploads && <p>This peer has its own copy of what you uploaded. Your original is not touched.</p>}
+      {areUploads && (
+        <p>
+          This peer has its own copy of what you uploaded, in <bdi class="wrap">{peer.status.value!.uploads}</bdi>. Your
+          original is not touched.
+        </p>
+      )}
       {contents.some(({ answerTo }) => answerTo) && (
         <p>A removed answer no longer counts as handed in, and “Save all” leaves it out.</p>
       )}

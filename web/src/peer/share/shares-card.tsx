@@ -1,6 +1,7 @@
 // What the user has recently shared or sent, with its progress or result, newest first. The peer forgets these when it stops.
 
 import { computed } from '@preact/signals';
+import { useState } from 'preact/hooks';
 import type { PeerContentView, ShareView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Badge } from '../../components/badge.tsx';
 import { Button, IconButton, LinkButton } from '../../components/button.tsx';
@@ -9,9 +10,11 @@ import { ProgressBar } from '../../components/progress-bar.tsx';
 import { Name } from '../../components/text.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
+import { RemoveDialog } from '../downloads/remove-dialog.tsx';
 import { peer } from '../live/peer-live.ts';
 import { leftOutWhy } from './left-out-words.ts';
 import { cancelShare, dismissShare, stopSharing } from './share-actions.ts';
+import { isUploaded } from './uploaded-copies.ts';
 import { uploadedFolder, uploads } from './uploads.ts';
 
 const sharedRows = computed(() => rowsOf(false));
@@ -73,10 +76,7 @@ function stop({ sha1 }: PeerContentView): Promise<void> {
   const rows = peer.shares.value.filter(
     (each) => each.state === 'done' && !each.to && stillSharedOf(each)?.sha1 === sha1,
   );
-  return stopSharing(
-    sha1,
-    rows.map(({ id }) => id),
-  );
+  return stopSharing(sha1, rows);
 }
 
 function ShareList({ shares, waiting, upload }: NonNullable<ReturnType<typeof rowsOf>>) {
@@ -125,6 +125,8 @@ function Share({ share }: { share: ShareView }) {
       .replace(/[\\/]+$/, '')
       .split(/[\\/]/)
       .at(-1) ?? path;
+  /** The upload about whose copy the dialog asks. */
+  const [removed, setRemoved] = useState<PeerContentView[]>([]);
   const content = contentOf(share);
   const shared = state === 'done' && !to ? stillSharedOf(share) : undefined;
   const leftOut = share.leftOut.map(({ reason, why, count, paths }) => (
@@ -171,7 +173,11 @@ function Share({ share }: { share: ShareView }) {
         </Badge>
       )}
       {shared ? (
-        <Button size="small" aria-label={`Stop sharing ${name}`} onClick={() => stop(shared)}>
+        <Button
+          size="small"
+          aria-label={`Stop sharing ${name}`}
+          onClick={() => (isUploaded(shared) ? setRemoved([shared]) : stop(shared))}
+        >
           Stop sharing
         </Button>
       ) : (
@@ -181,6 +187,7 @@ function Share({ share }: { share: ShareView }) {
           onClick={() => (isOver ? dismissShare(id) : cancelShare(id))}
         />
       )}
+      <RemoveDialog open={removed.length > 0} contents={removed} onClose={() => setRemoved([])} />
     </li>
   );
 }

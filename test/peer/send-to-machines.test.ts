@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { MachinesView, PeerSnapshot } from '../../src/api/peer/peer-schemas.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
@@ -173,6 +173,24 @@ test('a machine that was seen before is named, a signal ends the wait with 1, an
   assert.equal((await piped.ended()).code, 1, 'a closed pipe is no success');
   const forget = async () => (await stage.run('machines', '--forget', 'lab-a').ended()).code;
   assert.deepEqual([await forget(), await forget()], [0, 1]);
+});
+
+test('a damaged list of machines stays as it is, and `send` names it instead of missing a machine', async (t) => {
+  const stage = await Stage.open(t, cluster);
+  const key = await writeKey(stage, 'key');
+  await startPeer(stage, 'one', ...key, '--label', 'lab-a');
+  await stage.write('notes.txt', 1_000);
+  const list = stage.path('data', 'machines.json');
+  await mkdir(stage.path('data'), { recursive: true, mode: 0o700 });
+  await writeFile(list, '{"version":1,"machines":[{"name":"pc-02","labels":["lab-a"]');
+  const damaged = await readFile(list, 'utf8');
+  const send = () => stage.run('send', stage.path('notes.txt'), '--to', 'lab-a', ...key);
+  const refused = send();
+  assert.equal((await refused.ended()).code, 1);
+  assert.match(String(refused.jsonLines.at(-1)?.message), /machines\.json is damaged.*delete it/);
+  assert.equal(await readFile(list, 'utf8'), damaged);
+  await rm(list);
+  assert.equal((await send().ended()).code, 0);
 });
 
 test('a missing key and a mistyped label end `send` with their cause', async (t) => {

@@ -31,6 +31,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
   if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
   if (to) deliveries.requireKeyOrUser(options);
+  if (to) deliveries.requireKnownMachines(to);
   const { update, keepEdits } = options;
   const mode = modeFrom({ update, keepEdits });
   if (mode !== 'plain' && !to) {

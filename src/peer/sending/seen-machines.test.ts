@@ -56,13 +56,15 @@ test('the limit drops no machine with a label', () => {
   assert.deepEqual([labelled.length, file.read().length], [MAX_UNLABELLED + 1, 2 * MAX_UNLABELLED + 1]);
 });
 
-test('a damaged file is replaced, and one of a newer release is left alone', () => {
+test('a damaged file is named, and stays as it is, like one of a newer release', () => {
   const path = join(temporaryFolder(), 'machines.json');
   const machines = new SeenMachines(path, '', Scope.root());
-  for (const text of ['{', 'null', '{"version":1,"machines":[null,{"name":7}]}']) {
+  for (const text of ['', '{', 'null', '{"version":1}', '{"version":1,"machines":[null,{"name":7}]}']) {
     writeFileSync(path, text);
     machines.add([seen('a', '1')]);
-    assert.deepEqual(hosts(machines.read()), ['1']);
+    assert.throws(() => machines.requireUndamaged(), { code: 'DAMAGED_MACHINES' });
+    assert.throws(() => machines.forget('all'), { code: 'DAMAGED_MACHINES' });
+    assert.equal(readFileSync(path, 'utf8'), text);
   }
   writeFileSync(path, '{"version":2}');
   machines.add([seen('a', '1')]);

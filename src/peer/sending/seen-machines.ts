@@ -4,12 +4,13 @@ import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { deriveKey, type MemberKey } from '../../cluster/transport/member-key.ts';
-import { codeOf } from '../../runtime/coded-error.ts';
+import { CodedError, codeOf } from '../../runtime/coded-error.ts';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import type { Environment } from '../../runtime/scope.ts';
 import { absentOf, type Likeness } from '../discovery/machine-ids.ts';
+import { orNothing } from '../disk/system-errors.ts';
 import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, hasSameLabels, isSameAddress, type Named, sentAs } from './targets.ts';
@@ -39,6 +40,15 @@ interface Stored {
 
 const EMPTY: Stored = { machines: [], forgotten: [] };
 
+class DamagedMachinesError extends CodedError<'DAMAGED_MACHINES'> {
+  override readonly name = 'DamagedMachinesError';
+
+  constructor(path: string) {
+    const advice = 'restore it, or delete it and run `swarmkeeper machines` while all machines are on';
+    super('DAMAGED_MACHINES', `${path} is damaged, so machines that are off would not be missed; ${advice}`);
+  }
+}
+
 /**
  * The machines that answered in earlier runs, in a file that all commands of a user share. A machine counts until the
  * user forgets it.
@@ -59,6 +69,12 @@ export class SeenMachines {
   /** Returns the machines that are missed if they do not answer. */
   read(): SeenMachine[] {
     return (this.#load() ?? EMPTY).machines.filter(({ circle }) => circle === this.#circle);
+  }
+
+  /** @throws {DamagedMachinesError} */
+  requireUndamaged(): void {
+    const text = orNothing(() => readFileSync(this.#path, 'utf8'));
+    if (text !== undefined) this.#parse(text);
   }
 
   /** Returns the identities of the machines that the user has forgotten, and that have not answered since. */
@@ -99,7 +115,7 @@ export class SeenMachines {
   /**
    * Forgets the machines that a target includes, in all circles.
    * @returns their names
-   * @throws the system's error
+   * @throws {DamagedMachinesError}; the system's error
    */
   forget(target: string): string[] {
     const isMeant = (each: Line) => answersTo(each, sentAs(target)) || isSameAddress(each.host, target);
@@ -118,6 +134,7 @@ export class SeenMachines {
   }
 
   #forget(choose: (lines: readonly Line[]) => Line[]): Line[] {
+    this.requireUndamaged();
     const stored = this.#load() ?? EMPTY;
     const chosen = choose(stored.machines);
     if (chosen.length === 0) return [];
@@ -126,20 +143,25 @@ export class SeenMachines {
     return chosen;
   }
 
-  /** Returns undefined if the file must not be replaced: a newer release wrote it, or it cannot be read now. */
+  /** Returns undefined if the file must not be replaced: it is damaged, a newer release wrote it, or it cannot be read now. */
   #load(): Stored | undefined {
     try {
-      const { version, machines, forgotten = [] } = JSON.parse(readFileSync(this.#path, 'utf8'));
-      if (version > VERSION) return undefined;
-      return { machines: machines.filter(isLine), forgotten: forgotten.filter(isText) };
+      return this.#parse(readFileSync(this.#path, 'utf8'));
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return EMPTY;
       if (!this.#hasWarned)
         this.#environment.logger.warn(`cannot read ${this.#path}, so machines that are off are not missed: ${error}`);
       this.#hasWarned = true;
-      const isDamaged = error instanceof SyntaxError || error instanceof TypeError;
-      return isDamaged ? EMPTY : undefined;
+      return undefined;
     }
+  }
+
+  /** Returns undefined if a newer release wrote it. @throws {DamagedMachinesError} */
+  #parse(text: string): Stored | undefined {
+    const { version, machines, forgotten = [] } = orNothing(() => JSON.parse(text)) ?? {};
+    if (version > VERSION) return undefined;
+    if (isListOf(machines, isLine) && isListOf(forgotten, isText)) return { machines, forgotten };
+    throw new DamagedMachinesError(this.#path);
   }
 
   #write(stored: Stored): void {
@@ -171,6 +193,10 @@ function oneLoginEach(lines: readonly Line[]): Line[] {
     const isSameMachine = (other: Line) => other.card === line.card && hasSameLabels(other, line);
     return line.card === undefined || namesakes.get(line.name)!.find(isSameMachine)!.machine === line.machine;
   });
+}
+
+function isListOf<Item>(value: unknown, isItem: (item: unknown) => item is Item): value is Item[] {
+  return Array.isArray(value) && value.every(isItem);
 }
 
 function isLine(value: unknown): value is Line {

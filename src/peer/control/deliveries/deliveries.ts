@@ -19,7 +19,7 @@ import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts'
 import { upgradeReasonOf } from '../../sending/other-protocol.ts';
 import { Confirmations } from '../../sending/private/confirmations.ts';
 import { circleOf, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
-import { coversTarget } from '../../sending/targets.ts';
+import { coversTarget, isAddress } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import type { Peer } from '../peer.ts';
 import type { DeliverySummary, FollowerStatus, MachineStatus, NearbyMachine, SendOptions } from '../peer-control.ts';
@@ -128,6 +128,11 @@ export class Deliveries {
     if (this.#key === null && !confirm && !confirmations && !this.questions.isShown) throw needsKeyError();
   }
 
+  /** Call it before hashing. Any target but an address may be a label. @throws DAMAGED_MACHINES */
+  requireKnownMachines(to: readonly string[]): void {
+    if (!to.every(isAddress)) this.#seen?.requireUndamaged();
+  }
+
   /** Looks for machines while a content is still being hashed, so that its delivery can end sooner. */
   prepare(): void {
     // The delivery tries again, and reports the failure.
@@ -180,7 +185,7 @@ export class Deliveries {
    * Delivers a content, in place of its earlier delivery: the machines check it again, and ask again. A sent content is
    * offered privately, and the machines of its earlier delivery get nothing more unless this one includes them.
    * With `keepOthers`, the earlier delivery continues for the machines that this one does not name.
-   * @throws {PeerError} as `requireDeliverable` and `requireKeyOrUser`; CLOSED; NOT_FOUND if it is removed meanwhile
+   * @throws {PeerError} as `requireDeliverable`, `requireKeyOrUser` and `requireKnownMachines`; CLOSED; NOT_FOUND if it is removed meanwhile
    */
   async deliver(
     content: PeerContent,
@@ -204,6 +209,7 @@ export class Deliveries {
     if (id === undefined)
       throw new PeerError('BAD_REQUEST', 'machines can only be asked to follow what is watched here');
     if (content.sent) this.requireKeyOrUser(confirming);
+    this.requireKnownMachines(to);
     const { confirm = (question) => this.questions.ask(id, question) } = confirming;
     const command = { confirmations: confirming.confirmations ?? new Confirmations(confirm) };
     const hasTerm = this.#jobs !== undefined && !isFollowed;

@@ -55,6 +55,17 @@ for (const atomic of [false, true]) {
   });
 }
 
+test('an edit of --atomic that keeps the length and the time survives a restart and the removal', async (t) => {
+  const { teacher, pupil } = await teacherAndPupil(t);
+  const sha1 = await teacher.publish({ task: 'task', same: 'same' });
+  const { id } = await pupil.get(sha1, teacher, { update: true, atomic: true });
+  await pupil.peer.close();
+  openForDisguisedEdit(join(pupil.lesson, 'task'))('mine');
+  await pupil.restart();
+  await pupil.peer.remove(id, { deleteFiles: true });
+  assert.deepEqual(filesIn(pupil.downloads), ['lesson (yours)/task (edited)']);
+});
+
 for (const atomic of [false, true]) {
   for (const version of ['present', 'previous']) {
     for (const updates of [0, 2]) {

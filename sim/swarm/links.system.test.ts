@@ -61,8 +61,14 @@ describe('A room of laptops', () => {
     assertAtMost('the last laptop', Math.max(...times.slice(0, -1)), 1.5);
     // A wireless sender that serves each laptop itself needs 1.5 times the bound.
     const fromLaptop = { ...slowNeighbour, ...links, isSenderWireless: true, uploadRate: 300_000 };
-    const laptopTimes = (await simulator.runSwarm(fromLaptop)).times.slice(0, -1).toSorted((a, b) => a - b);
-    assertAtMost('the median laptop with a wireless sender', laptopTimes[1], 1.8);
+    // One seed gives between 1.2 and 2.1, and any further access to the disk changes what it draws.
+    const seeds = [1, 2, 3, 4, 5];
+    let mean = 0;
+    for (const seed of seeds) {
+      const { times } = await simulator.runSwarm({ ...fromLaptop, seed });
+      mean += times.slice(0, -1).toSorted((a, b) => a - b)[1] / seeds.length;
+    }
+    assertAtMost('the median laptop with a wireless sender', mean, 1.8);
   });
 
   it("helps each other if the sender's own link is slow", async () => {

@@ -2,7 +2,6 @@ import type { LeftOut, LeftOutReason } from './peer-control.ts';
 
 export { isIncomplete, lackedPaths, lacksInWords } from '../base/lacks.ts';
 export { isExcludedByUser, isMissing } from '../disk/tree/missing.ts';
-export { isSecretName } from '../disk/tree/well-known-secrets.ts';
 
 /** Paths that a group names. */
 const MAX_NAMED = 5;

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
-import { isSecretName } from '../../../peer/control/left-out.ts';
+import { isSecretName } from '../../../peer/control/previews/scan-path.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { printError, shownPath } from '../../terminal/output.ts';
 import { warnOfExclusions } from './exclusion-warnings.ts';

@@ -4,6 +4,7 @@ import type { Source } from '../../disk/tree/source.ts';
 import type { ScanOptions } from '../../store/create-torrent/source-files.ts';
 
 export { type LeftOut, type Source, SourceError, type SourceErrorCode } from '../../disk/tree/source.ts';
+export { isSecretName } from '../../disk/tree/well-known-secrets.ts';
 
 /** @throws {SourceError} */
 export async function scanPath(path: string, options: ScanOptions): Promise<Source> {

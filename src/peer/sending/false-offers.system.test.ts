@@ -30,7 +30,9 @@ async function liar(t: TestContext, key: MemberKey | null) {
   const offer = (said: OfferedContent, carrier?: PrivateSender) => {
     const recipients = new Recipients(['teacher'], sender.peer.scope);
     offers.offer(said, recipients, carrier);
-    return (state: Recipient['state']) => waitFor(state, () => recipients.rows.find((each) => each.state === state));
+    // Until its code is confirmed, a machine has not seen the offer.
+    const answers = () => recipients.rows.filter(({ reason }) => !reason?.includes('not confirmed its code'));
+    return (state: Recipient['state']) => waitFor(state, () => answers().find((each) => each.state === state));
   };
   return { room, sender, teacher, write, offer };
 }

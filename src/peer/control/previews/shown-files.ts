@@ -20,7 +20,7 @@ export function privatePathsOf({ named }: Source): string[] {
   return named.map(({ path }) => path).filter((path) => path !== '');
 }
 
-/** Gives each copy of an editor a tick of its own. Otherwise the scan would treat it like its original, whatever its box has shown. */
+/** Gives each editor's copy a tick of its own. Otherwise the scan would treat it like its original, whatever its box has shown. */
 export function withTicksOfCopies(shown: ShownFiles, ticks: readonly Tick[]): Tick[] {
   const isTicked = tickedIn(shown, ticks);
   const { table } = shown.all.files;

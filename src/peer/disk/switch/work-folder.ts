@@ -28,7 +28,7 @@ import { parentOf } from '../work-folders/paths.ts';
 import type { Place } from '../work-folders/place.ts';
 import { ReplacedFolders } from '../work-folders/replaced-folders.ts';
 import { replacedEnding } from '../work-folders/replaced-names.ts';
-import { addStamp, type ChangeMark, changedMark } from '../work-folders/stamps.ts';
+import { addStamp, type ChangeMark, changedMark, type HiddenFile, type MarkedEntry } from '../work-folders/stamps.ts';
 import { Trash } from '../work-folders/trash.ts';
 import { VersionFolders } from '../work-folders/version-folders.ts';
 import { WorkDisks } from '../work-folders/work-disks.ts';
@@ -60,6 +60,8 @@ const SURPRISES: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ENOTDIR', '
  */
 const PAUSES_MS = [0, 1_100];
 
+export type UnstampedFile = HiddenFile & Pick<MarkedEntry, 'links'>;
+
 /** A switch whose files are in place. */
 export interface Switched {
   readonly journal: Journal;
@@ -69,6 +71,8 @@ export interface Switched {
   /** Paths whose mode or time the disk refused. */
   readonly refused: readonly string[];
   readonly bases: Bases;
+  /** True if `recover` has finished it. The user may have edited any file in between. */
+  readonly wasInterrupted: boolean;
 }
 
 /**
@@ -154,9 +158,24 @@ export class WorkFolder {
     if (this.versions.shown !== undefined || !look(record)) return;
     const trees = this.disks.all.map((work) => new RealTree(join(work, 'previous', 'files')));
     const newMark = (path: string, mark: string): string =>
-      changedMark(trees.find((tree) => tree.look(path)) ?? trees[0], path, mark, change);
+      changedMark(trees.find((tree) => tree.look(path)) ?? trees[0], { path }, mark, change);
     const changed = withNewMarks(readRetired(record), newMark);
     if (changed) writeRetired(record, changed);
+  }
+
+  /** Returns the hidden files that only their length and time show to be unedited. */
+  unstampedFiles(): UnstampedFile[] {
+    const { shown = 0 } = this.versions;
+    const live = new RealTree(this.versions.folderOf(shown));
+    const files: UnstampedFile[] = [];
+    this.changeHiddenMarks((mark, entry, file) => {
+      const { path, version } = file;
+      // The store judges the files of the shown version, and nobody has seen a later one.
+      const isJudged = version !== undefined && (version > shown || live.look(path)?.ino === entry.inode);
+      if (mark === entry.mark && !isJudged) files.push({ ...file, links: entry.links });
+      return mark;
+    });
+    return files;
   }
 
   /** Returns a free path next to the work folder, such as `scans (replaced 2026-03-31)`. */
@@ -181,7 +200,9 @@ export class WorkFolder {
     writeRecord(journalOf(this.path, 'begun'), journal);
     syncFolder(this.path);
     await this.#apply(change, this.#live(), 'begun');
-    return await this.#finish(journal);
+    const switched = await this.#finish(journal, false);
+    this.changeHiddenMarks(addStamp);
+    return switched;
   }
 
   /** Finishes a switch that was interrupted. @returns undefined if there was none, or if it had changed nothing */
@@ -196,7 +217,7 @@ export class WorkFolder {
     const tree = standIn ? hiddenRealFolder(this.path, standIn) : this.#live();
     if (tree) await this.#apply(change, tree, phase);
     if (standIn) dissolveStandIn(this.path, standIn, this.#live(), this.#kept);
-    if (tree || phase === 'added') return await this.#finish(journal);
+    if (tree || phase === 'added') return await this.#finish(journal, true);
     this.#deleteJournal();
     return void this.clear();
   }
@@ -270,7 +291,7 @@ export class WorkFolder {
     reach('added');
   }
 
-  async #finish(journal: Journal): Promise<Switched> {
+  async #finish(journal: Journal, wasInterrupted: boolean): Promise<Switched> {
     const { change, isRepair, keptIn, shown } = journal;
     if (shown !== undefined) this.versions.show(shown, this.#kept);
     const marks = isRepair ? retiredBy(change) : previousMarks(this.path);
@@ -289,11 +310,10 @@ export class WorkFolder {
       const at = (await this.previous())?.at;
       this.versions.dropOthers(this.#kept, (number) => number === shown - 1 || this.versions.targetOf(number) === at);
     }
-    this.changeHiddenMarks(addStamp);
     const refused = applyAttributes(change, this.#live());
     const number = this.versions.shown;
     const folder = number === undefined ? this.#place.folder : this.versions.folderOf(number);
-    return { journal, folder, kept: this.#kept.list(this.#live()), refused, bases: this.bases };
+    return { journal, folder, kept: this.#kept.list(this.#live()), refused, bases: this.bases, wasInterrupted };
   }
 
   /** The folder is private, because the files may have been in one that is. */

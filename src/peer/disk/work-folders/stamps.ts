@@ -10,12 +10,21 @@ export interface MarkedEntry {
   readonly mark: string;
   readonly mtimeNs: bigint;
   readonly ctimeNs: bigint;
+  readonly inode: bigint;
   /** The number of its names. */
   readonly links: number;
 }
 
+/** A file of an earlier version. */
+export interface HiddenFile {
+  /** As in a `Change`. */
+  readonly path: string;
+  /** With `--atomic`, the number of its version. */
+  readonly version?: number | undefined;
+}
+
 /** Returns the mark that an entry must have from now on. */
-export type ChangeMark = (mark: string, entry: MarkedEntry) => string;
+export type ChangeMark = (mark: string, entry: MarkedEntry, file: HiddenFile) => string;
 
 /** No entry has this mark, so the one that it stands for is the user's. */
 export const EDITED_MARK = 'edited';
@@ -24,7 +33,8 @@ export const EDITED_MARK = 'edited';
 const FILE_MARK = /^(\d+ -?\d+)( @-?\d+)?$/;
 
 export function markedEntry(path: string | Buffer, stats: BigIntStats): MarkedEntry {
-  return { mark: markOf(path, stats), mtimeNs: stats.mtimeNs, ctimeNs: stats.ctimeNs, links: Number(stats.nlink) };
+  const { mtimeNs, ctimeNs, ino, nlink } = stats;
+  return { mark: markOf(path, stats), mtimeNs, ctimeNs, inode: ino, links: Number(nlink) };
 }
 
 /** A file with several names gets no stamp: losing one of them changes its ctime, and loses none of its bytes. */
@@ -51,7 +61,7 @@ export const addStamp: ChangeMark = (mark, entry) => (mark === entry.mark ? stam
 export const dropStamp: ChangeMark = (mark, entry) => (hasMark(entry, mark) ? entry.mark : EDITED_MARK);
 
 /** Returns the new mark of a path. Anything but a file keeps its mark. */
-export function changedMark(tree: RealTree, path: string, mark: string, change: ChangeMark): string {
-  const stats = tree.look(path);
-  return stats?.isFile() ? change(mark, markedEntry(tree.at(path), stats)) : mark;
+export function changedMark(tree: RealTree, file: HiddenFile, mark: string, change: ChangeMark): string {
+  const stats = tree.look(file.path);
+  return stats?.isFile() ? change(mark, markedEntry(tree.at(file.path), stats), file) : mark;
 }

@@ -151,7 +151,7 @@ export class VersionFolders {
     const { shown } = this;
     for (const number of this.numbers().filter((each) => each !== shown)) {
       const tree = new RealTree(this.folderOf(number));
-      this.#rewriteMarks(number, (path, mark) => changedMark(tree, path, mark, change));
+      this.#rewriteMarks(number, (path, mark) => changedMark(tree, { path, version: number }, mark, change));
     }
   }
 

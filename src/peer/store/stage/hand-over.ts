@@ -5,7 +5,7 @@ import { timesOf } from '../../disk/file-layer.ts';
 import { stateTable } from '../../disk/state-table.ts';
 import { type Bases, bytesOf, textOf } from '../../disk/switch/bases.ts';
 import { changedPaths, retiredBy } from '../../disk/switch/change.ts';
-import type { Journal, JournalVersion } from '../../disk/switch/journal.ts';
+import type { JournalVersion } from '../../disk/switch/journal.ts';
 import type { Switched } from '../../disk/switch/work-folder.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
@@ -15,6 +15,7 @@ import { formatRecord, GIVEN_BACK } from '../ownership/made-record.ts';
 import { type FolderOwner, folderRecord } from '../ownership/owner.ts';
 import { LiveFiles, type Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
+import { hasPublishedBytes, type ReadFile } from './piece-check.ts';
 import type { NewEntries, NewRecord, VersionRecord } from './records.ts';
 import { removeEscapingLinks } from './staged-links.ts';
 
@@ -66,7 +67,7 @@ export function handOverOf(place: Place, switched: Switched, verified?: Verified
       version: stored.version === undefined ? undefined : bytesOf(stored.version),
       chunks: [...have].map((piece) => piece * next.info.pieceLength),
       runs: stored.runs,
-      files: newEntries(journal, next, have, live, verified),
+      files: newEntries(switched, next, have, live, verified),
       madeFolder: top?.kind === 'folder' ? madeFolderOf(stored, top.identity) : undefined,
       isAtomic: folder !== place.folder,
       isProven: verified !== undefined,
@@ -77,12 +78,13 @@ export function handOverOf(place: Place, switched: Switched, verified?: Verified
 
 /** Returns the rows of the files in the delta. @param live as it is after the switch */
 function newEntries(
-  { next: stored, change, shown }: Journal,
+  { journal, wasInterrupted }: Switched,
   next: LocalVersion,
   have: Bitfield,
   live: LiveFiles,
   verified: Verified | undefined,
 ): NewEntries {
+  const { next: stored, change, shown } = journal;
   const { files } = next.info;
   const { looked } = stored;
   const retouched = new Set(change.files.map(({ path }) => path));
@@ -92,13 +94,19 @@ function newEntries(
   const foreign = new Set(stored.foreign);
   const added = new Set(stored.added);
   const partial = new Set(stored.partial);
+  const pathOf = (index: number) => (partial.has(index) ? next.partPath(index) : next.pathOf(index));
+  const read: ReadFile = (index, offset, into) => live.read(pathOf(index), undefined, offset, into);
+  // A mark does not show an edit that keeps the length and the time.
+  const isEdited = (index: number) =>
+    wasInterrupted && !partial.has(index) && !hasPublishedBytes(next, index, read, () => false);
   const seen = looked.map(([index, mark]) => {
     if (mark === null) return undefined;
-    const path = partial.has(index) ? next.partPath(index) : next.pathOf(index);
+    const path = pathOf(index);
     const there = verified && !isTouched(path) ? verified.live.seen(path) : live.seen(path);
     const isAsSet = retouched.has(path) && there?.kind === 'file' && hasTime(there.mtimeUs, next, index);
     // The store finds no record of any other file, and so hashes it and takes it for the user's.
-    return there?.mark === mark || (isAsSet && there.bytes === files.lengthOf(index)) ? there : undefined;
+    const hasMark = there?.mark === mark || (isAsSet && there.bytes === files.lengthOf(index));
+    return hasMark && !isEdited(index) ? there : undefined;
   });
   // Without its times, the store trusts no piece of a file that was left to the user.
   const isLeft = (index: number) => files.isStored(index) && files.lengthOf(index) > 0 && !next.unwanted.has(index);

@@ -1,14 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
-import { piecesOf } from '../../../bittorrent/content-layout.ts';
-
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { Bitfield } from '../../base/bitfield.ts';
-import { hashChunk } from '../../base/manifest/chunker.ts';
-import { ZEROS } from '../../base/manifest/manifest.ts';
 import { type FileState, timesOf } from '../../disk/file-layer.ts';
 import { hasOnlyFiles } from '../../disk/has-only-files.ts';
-import { areZeros } from '../../disk/holes.ts';
 import type { Tree } from '../../disk/tree/tree.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
@@ -20,7 +15,7 @@ import { hashOfPiece } from '../piece-hash.ts';
 import { entryReader } from '../versions/file-entries.ts';
 import type { LiveFiles, Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
-import { type HasHole, inSteps, isPieceRight, spansOf } from './piece-check.ts';
+import { type HasHole, hasPublishedBytes, spansOf } from './piece-check.ts';
 import type { LiveRecord } from './records.ts';
 
 /** See `StagedFiles`. */
@@ -139,7 +134,7 @@ export class LiveVersion extends LocalVersion {
       isEmpty: length === 0,
       hasLength: seen.kind === 'file' && seen.bytes === length,
       isUntouched,
-      hasOnlyPublishedBytes: () => this.#hasRightBytes(index, seen),
+      hasOnlyPublishedBytes: () => this.#hasRightBytes(index),
     });
   }
 
@@ -241,7 +236,7 @@ export class LiveVersion extends LocalVersion {
     return this.info.files.lengthOf(own) === 0 || before.mtimesUs[own] === after.mtimesUs[index];
   }
 
-  #hasRightBytes(index: number, seen: Seen): boolean {
+  #hasRightBytes(index: number): boolean {
     const read = (file: number, offset: number, into: Uint8Array) => {
       const there = this.#live.seen(this.pathOf(file));
       return there !== undefined && this.#live.read(this.pathOf(file), there, offset, into);
@@ -250,30 +245,6 @@ export class LiveVersion extends LocalVersion {
       const there = this.#live.seen(this.pathOf(file));
       return there !== undefined && this.#live.hasHole(this.pathOf(file), there, offset, length);
     };
-    // A piece also fails if the user has edited a neighbour.
-    return (
-      piecesOf(this.info, index).every((piece) => isPieceRight(this.info, piece, read, hasHole)) ||
-      this.#hasChunks(index, seen)
-    );
-  }
-
-  /** The author of a manifest could only make an edit pass that it knew beforehand, byte for byte. */
-  #hasChunks(index: number, seen: Seen): boolean {
-    if (!this.manifest) return false;
-    const { first, offsets, lengths, hashes } = this.manifest.chunks;
-    const start = this.info.files.offsetOf(index);
-    const read = (offset: number, into: Uint8Array) => this.#live.read(this.pathOf(index), seen, offset, into);
-    const hasZeros = (offset: number, bytes: Uint8Array) =>
-      this.#live.hasHole(this.pathOf(index), seen, offset, bytes.length) || (read(offset, bytes) && areZeros(bytes));
-    for (let chunk = first[index]; chunk < first[index + 1]; chunk++) {
-      const offset = offsets[chunk] - start;
-      if (hashes[chunk] === ZEROS) {
-        if (!inSteps(offset, lengths[chunk], hasZeros)) return false;
-      } else {
-        const bytes = Buffer.allocUnsafe(lengths[chunk]);
-        if (!read(offset, bytes) || hashChunk(bytes) !== hashes[chunk]) return false;
-      }
-    }
-    return first[index + 1] > first[index];
+    return hasPublishedBytes(this, index, read, hasHole);
   }
 }

@@ -20,6 +20,7 @@ import type { UserModified } from '../storage-messages.ts';
 import { type HandOver, handOverOf, recordOf } from './hand-over.ts';
 import type { LiveRecord } from './records.ts';
 import { StagedUpdate, type StagedUpdateOptions, type UpdateCalls } from './staged-update.ts';
+import { verifyUnstampedFiles } from './unstamped-files.ts';
 
 const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
 
@@ -69,6 +70,7 @@ export class LockedPlace {
   }
 
   async recover(): Promise<HandOver | undefined> {
+    if (this.#work.hasJournal) await this.#verifyHiddenFiles();
     const switched = await this.#withRoom(() => this.#work.recover());
     this.#isSwitching = switched !== undefined;
     return switched && handOverOf(this.#place, switched);
@@ -151,6 +153,7 @@ export class LockedPlace {
 
   async finish(version: Uint8Array | undefined): Promise<HandOver | { readonly lost: number[] }> {
     const update = this.#staged;
+    await this.#verifyHiddenFiles();
     this.#isSwitching = true;
     let attempts = 0;
     const finished = await this.#withRoom(async () => {
@@ -178,6 +181,7 @@ export class LockedPlace {
     const work = this.#work;
     this.#requireNoSwitch();
     work.dropStaged();
+    await this.#verifyHiddenFiles();
     // The hidden files are about to get second names.
     work.changeHiddenMarks(dropStamp);
     try {
@@ -209,7 +213,10 @@ export class LockedPlace {
     try {
       if (work.hasJournal) return true;
       if (drops !== 'nothing') work.dropStaged();
-      if (drops === 'all') work.dropVersions();
+      if (drops === 'all') {
+        await this.#verifyHiddenFiles();
+        work.dropVersions();
+      }
       work.clear();
       work.dropUnusedBases();
     } finally {
@@ -225,12 +232,18 @@ export class LockedPlace {
     this.#lock.release();
   }
 
+  /** Call this before anything deletes the files of earlier versions, or stamps them. */
+  #verifyHiddenFiles(): Promise<void> {
+    return verifyUnstampedFiles(this.#place, this.#work);
+  }
+
   /** On a full disk, the previous version gives way. */
   async #withRoom<Result>(act: () => Result | Promise<Result>): Promise<Result> {
     try {
       return await act();
     } catch (error) {
       if (!FULL.has(codeOf(error)) && !FULL.has(codeOf((error as Error).cause ?? {}))) throw error;
+      await this.#verifyHiddenFiles();
       await this.#work.makeRoom();
       return await act();
     }

@@ -1,6 +1,9 @@
 import { createHash } from 'node:crypto';
-import { type FileSpan, fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
+import { type FileSpan, fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
+import { hashChunk } from '../../base/manifest/chunker.ts';
+import { type Manifest, ZEROS } from '../../base/manifest/manifest.ts';
+import { areZeros } from '../../disk/holes.ts';
 import { hashOfPiece, isZeroPiece } from '../piece-hash.ts';
 
 /** Fills `into` from a file, given by its index. Returns false if it cannot. */
@@ -41,4 +44,38 @@ export function isPieceRight(info: ContentInfo, piece: number, read: ReadFile, h
     }),
   );
   return isRead && sha1.digest().equals(hashOfPiece(info, piece));
+}
+
+interface Published {
+  readonly info: ContentInfo;
+  readonly manifest: Manifest | undefined;
+}
+
+/** Reads a file of the right length, and returns whether it is known to be as it was published. */
+export function hasPublishedBytes(version: Published, index: number, read: ReadFile, hasHole: HasHole): boolean {
+  const { info } = version;
+  // A piece also fails if the user has edited a neighbour.
+  return (
+    piecesOf(info, index).every((piece) => isPieceRight(info, piece, read, hasHole)) ||
+    hasChunks(version, index, read, hasHole)
+  );
+}
+
+/** The author of a manifest could only make an edit pass that it knew beforehand, byte for byte. */
+function hasChunks({ info, manifest }: Published, index: number, read: ReadFile, hasHole: HasHole): boolean {
+  if (!manifest) return false;
+  const { first, offsets, lengths, hashes } = manifest.chunks;
+  const start = info.files.offsetOf(index);
+  const hasZeros = (offset: number, bytes: Uint8Array) =>
+    hasHole(index, offset, bytes.length) || (read(index, offset, bytes) && areZeros(bytes));
+  for (let chunk = first[index]; chunk < first[index + 1]; chunk++) {
+    const offset = offsets[chunk] - start;
+    if (hashes[chunk] === ZEROS) {
+      if (!inSteps(offset, lengths[chunk], hasZeros)) return false;
+    } else {
+      const bytes = Buffer.allocUnsafe(lengths[chunk]);
+      if (!read(index, offset, bytes) || hashChunk(bytes) !== hashes[chunk]) return false;
+    }
+  }
+  return first[index + 1] > first[index];
 }

@@ -360,6 +360,7 @@ export class StagedUpdate {
     const old = this.old;
     const { disks, versions } = work;
     const { folderOwner } = old;
+    this.#withheld.judge();
     const top = join(realpathSync.native(place.folder), relative(place.folder, live.at(place.savedAs)));
     const tree = stageTree(old, next, this.#delta, live, disks, top);
     const stays = (path: string): boolean => this.#stays(path);

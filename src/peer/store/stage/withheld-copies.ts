@@ -2,6 +2,7 @@
 // folders stay. No row describes them any more, so the work folder lists them. Otherwise a later version would take
 // them for the user's own.
 
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
@@ -12,17 +13,20 @@ import { withParents } from '../../disk/work-folders/paths.ts';
 import { stampedMark } from '../../disk/work-folders/stamps.ts';
 import { storedInfo } from '../content-info.ts';
 import { isPublishers } from '../ownership/owner.ts';
-import type { LiveFiles } from './live-files.ts';
+import type { LiveFiles, Seen } from './live-files.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
+import { inSteps } from './piece-check.ts';
 
 export interface WithheldCopy {
   /** As in a `Change`. */
   readonly path: string;
   /** Its path inside the torrent, which this disk may spell differently. */
   readonly inside: string;
-  /** Its `markOf` while it had the publisher's bytes, with a stamp except for `--atomic`. Missing if the user had edited it. */
+  /** Its `markOf` while it had the publisher's bytes, with a stamp. Missing if the user had edited it. */
   readonly mark?: string | undefined;
+  /** With `--atomic`, each version gives a file another name, so its hash takes the place of the stamp. */
+  readonly sha256?: string | undefined;
 }
 
 export class WithheldCopies {
@@ -34,6 +38,8 @@ export class WithheldCopies {
   readonly #isAtomic: boolean;
   /** Those that this update leaves, by their paths. The files of the old version have no mark yet. */
   readonly #staying = new Map<string, WithheldCopy>();
+  /** As of `judge`, the earlier ones and those that stay, without the files that the user has brought. */
+  #judged: readonly WithheldCopy[] = [];
 
   /** @param list the file in the work folder */
   constructor(list: string, old: LiveVersion, next: LocalVersion, live: LiveFiles, isAtomic: boolean) {
@@ -70,38 +76,54 @@ export class WithheldCopies {
     return this.stays(path) || this.earlier.has(path);
   }
 
+  /** Finds the edited ones. Call this at the start of a switch, and then the methods below. */
+  judge(): void {
+    const copies = new Map([...this.earlier, ...this.#staying]);
+    this.#judged = [...copies.values()].flatMap((copy) => this.#marked(copy) ?? []);
+  }
+
   /** Returns the paths of those that stay, and are still as the publisher made them. */
   unedited(): string[] {
     const isUnedited = ({ path, mark }: WithheldCopy) => mark !== undefined && mark === this.#live.seen(path)?.mark;
-    const copies = this.#marked().filter(isUnedited);
+    const copies = this.#judged.filter((copy) => this.stays(copy.path) && isUnedited(copy));
     return copies.map(({ path }) => path);
   }
 
-  /** Returns the paths of those that stay, and that the user has edited. */
+  /** Returns the paths of those that the user has edited. */
   edited(): string[] {
-    return this.#marked().flatMap(({ path, mark }) => (mark === undefined ? path : []));
+    return this.#judged.flatMap(({ path, mark }) => (mark === undefined ? path : []));
   }
 
-  /** Call this before the switch. The earlier ones stay in the list, because the switch may never happen. */
+  /** The earlier ones stay in the list, because the switch may never happen. */
   save(): void {
-    const copies = new Map(this.earlier);
-    for (const copy of this.#marked()) copies.set(copy.path, copy);
-    if (copies.size > 0) replaceFileSync(this.#list, JSON.stringify([...copies.values()]));
+    if (this.#judged.length > 0) replaceFileSync(this.#list, JSON.stringify(this.#judged));
     else if (look(this.#list)) removeFile(this.#list);
   }
 
-  /** Returns those that stay, without the files that the user has brought. */
-  #marked(): WithheldCopy[] {
-    return [...this.#staying.values()].flatMap((copy) => {
-      const seen = this.#live.lookAgain(copy.path);
-      const index = this.#old.indexOf(copy.path);
-      if (index === undefined) return seen ? copy : [];
-      if (seen?.kind !== 'file') return [];
-      const owner = this.#old.ownerOf(index, seen);
-      // With `--atomic`, each version gives it another name.
-      const mark = this.#isAtomic ? seen.mark : stampedMark(seen);
-      return owner === 'user' ? [] : { ...copy, mark: isPublishers(owner) ? mark : undefined };
-    });
+  /** Returns undefined if it is gone, or if the user has brought it. */
+  #marked(copy: WithheldCopy): WithheldCopy | undefined {
+    const { path, inside, sha256 } = copy;
+    const seen = this.#live.lookAgain(path);
+    const index = this.#old.indexOf(path);
+    if (!seen) return undefined;
+    if (index === undefined) return sha256 && sha256 !== this.#hashOf(path, seen) ? { path, inside } : copy;
+    const owner = seen.kind === 'file' ? this.#old.ownerOf(index, seen) : 'user';
+    if (owner === 'user') return undefined;
+    if (!isPublishers(owner)) return copy;
+    if (!this.#isAtomic) return { ...copy, mark: stampedMark(seen) };
+    const hash = this.#hashOf(path, seen);
+    return hash ? { ...copy, mark: seen.mark, sha256: hash } : copy;
+  }
+
+  /** Returns undefined if it is no file, or has changed since it was seen. */
+  #hashOf(path: string, seen: Seen): string | undefined {
+    const hash = createHash('sha256');
+    const add = (offset: number, bytes: Buffer): boolean => {
+      const isRead = this.#live.read(path, seen, offset, bytes);
+      hash.update(bytes);
+      return isRead;
+    };
+    return seen.kind === 'file' && inSteps(0, seen.bytes, add) ? hash.digest('hex') : undefined;
   }
 }
 

@@ -13,7 +13,7 @@ import { absentOf, isAt, type Likeness, MachineIds, pairUp } from '../discovery/
 import { cardAt, cardsOf } from './network-cards.ts';
 import type { Hello, Report } from './offer-messages.ts';
 import type { SeenMachine, SeenMachines } from './seen-machines.ts';
-import { answersTo, isAddress, isSameAddress, type Pin, pinOf, sentAs } from './targets.ts';
+import { answersTo, isAddress, isSameAddress, type Pin, pinOf, sentAs, spellingOf } from './targets.ts';
 
 /** A machine is present for this long after a hello. */
 const PRESENT_MS = 12_000;
@@ -31,6 +31,8 @@ export interface KnownMachine extends SeenMachine {
   /** The same in all deliveries, until this process ends. An absent machine has that of `absentIdOf`. */
   readonly id: string;
   readonly isPresent: boolean;
+  /** True if it is absent, and was last seen in another network. Only its labels include it. */
+  readonly isElsewhere?: boolean | undefined;
   /** Why it ignores this peer's offers: only one side has a key, or the keys differ. */
   readonly refusal?: string | undefined;
   /** Only if it is present. */
@@ -89,7 +91,7 @@ export class MachineTable {
     return Array.from(this.#refusing.rows.values(), ({ machine }) => machine);
   }
 
-  /** The machines of this network that have read this peer's offers before, and do not now. */
+  /** The machines that have read this peer's offers before, and do not now. */
   get absent(): readonly KnownMachine[] {
     this.#absent ??= this.#findAbsent(this.#remembered);
     return this.#absent;
@@ -160,6 +162,7 @@ export class MachineTable {
   includes(machine: KnownMachine, target: string): boolean {
     const pin = pinOf(target);
     if (pin) return this.#isPinned(machine, pin);
+    if (machine.isElsewhere) return machine.labels.some((label) => spellingOf(label) === spellingOf(target));
     if (!isAddress(target)) return answersTo(machine, sentAs(target));
     if (!machine.contact) return false;
     if (isSameAddress(machine.host, target)) return true;
@@ -321,12 +324,16 @@ export class MachineTable {
   #findAbsent(remembered: readonly SeenMachine[]): KnownMachine[] {
     const { network, tracker } = this.#options;
     const { refusing } = this;
-    // A laptop in another network does not miss the machines of the first.
     const isHere = (each: SeenMachine) => (each.tracker ? each.tracker === tracker?.() : network.isOnLink(each.host));
-    const absent = absentOf(remembered, this.present).filter(isHere);
+    // A laptop in another network does not miss the machines of the first. But a room whose subnet was renumbered looks
+    // like another network, so a label that exists here counts its machines everywhere.
+    const here = [...this.present, ...remembered.filter(isHere)];
+    const labels = new Set(here.flatMap((each) => each.labels.map(spellingOf)));
+    const isMissed = (each: SeenMachine) => isHere(each) || each.labels.some((label) => labels.has(spellingOf(label)));
+    const absent = absentOf(remembered, this.present).filter(isMissed);
     return absent.map((each) => {
       const refusal = refusing.find(({ machine, host }) => machine === each.machine && host === each.host)?.refusal;
-      return { ...each, id: absentIdOf(each), isPresent: false, refusal };
+      return { ...each, id: absentIdOf(each), isPresent: false, isElsewhere: !isHere(each), refusal };
     });
   }
 }

@@ -328,7 +328,9 @@ export class Recipients {
     return this.#isInNetwork(machine, target) && !this.#oneLogin?.bars(table, machine, target);
   }
 
-  #isInNetwork({ host }: KnownMachine, target: string): boolean {
+  #isInNetwork({ host, isElsewhere }: KnownMachine, target: string): boolean {
+    // Its former address says nothing about where it will answer.
+    if (isElsewhere) return true;
     return this.#options.isInNetwork?.(host, target) ?? true;
   }
 

@@ -13,6 +13,8 @@ import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';
 const A = '192.0.2.1';
 const B = '192.0.2.2';
 const C = '192.0.2.3';
+/** In a subnet that this machine is no longer in. */
+const FORMER = '198.51.100.2';
 const GONE_MS = 13_000;
 const DONE = { state: 'done' };
 const token = (text) => Buffer.from(text.padEnd(8).slice(-8));
@@ -28,7 +30,7 @@ const owedAt = (host, outcome?) => ({ ...seenAt(host), targets: ['lab'], outcome
 /** A delivery and its table. Machines of one name are clones, and each address has a process of its own. */
 function deliveryTo(t, targets, { remembered = [], hasLongList = false, ...options } = {}) {
   const { scope, clock } = testScope(t);
-  const network = { isOnLink: () => true, isOwnAddress: () => false };
+  const network = { isOnLink: (host) => host !== FORMER, isOwnAddress: () => false };
   const seen = { read: () => remembered, readForgotten: () => new Set(), add: () => false, moved() {} };
   const table = new MachineTable({ clock, network, seen, hasKey: true });
   const to = targets.split(',');
@@ -66,6 +68,27 @@ function deliveryTo(t, targets, { remembered = [], hasLongList = false, ...optio
     },
   };
 }
+
+test('after a subnet was renumbered, a label still counts a machine that is off', (t) => {
+  const remembered = [seenAt(FORMER, 'pc-1'), seenAt(FORMER, 'pc-2')];
+  for (const isInNetwork of [undefined, (host) => host !== FORMER]) {
+    const { report, lines } = deliveryTo(t, 'lab', { remembered, isInNetwork });
+    report('pc-1', A, DONE);
+    assert.deepEqual(lines(), ['pc-1 done', 'pc-2 silent']);
+    report('pc-2', B, DONE);
+    assert.deepEqual(lines(), ['pc-1 done', 'pc-2 done']);
+  }
+});
+
+test('`all` and names miss no machine of another network', (t) => {
+  for (const target of ['all', 'pc-1']) {
+    const remembered = [seenAt(A, 'pc-1'), { ...seenAt(FORMER, 'pc-1'), machine: token('other').toString('hex') }];
+    const { hello, report, lines } = deliveryTo(t, target, { remembered });
+    hello('pc-1', A);
+    report('pc-1', A, DONE);
+    assert.deepEqual(lines(), ['pc-1 done']);
+  }
+});
 
 test('names are silent until a machine answers to them', (t) => {
   const { report, lines } = deliveryTo(t, 'lab-a,pc-9');

@@ -1,4 +1,4 @@
-// Imports run one way: cli -> api -> tracker, peer -> cluster -> net -> runtime, bittorrent.
+// Imports run one way: cli -> api -> tracker, sharing -> peer -> cluster -> net -> runtime, bittorrent.
 const layer = (name) => `^src/${name}/`;
 /** Shared by the API, the command line and the pages. */
 const SCHEMAS = '^src/api/.*schemas\\.ts$';
@@ -7,13 +7,13 @@ const CONTENT = '^src/tracker/base/content\\.ts$';
 /** The records of a private tracker and their limits. It imports nothing. */
 const USER_RECORDS = '^src/tracker/base/user-records\\.ts$';
 /** The numbers that a peer shares with its API and its pages. It imports nothing. */
-const PEER_LIMITS = '^src/peer/control/limits\\.ts$';
+const PEER_LIMITS = '^src/sharing/base/limits\\.ts$';
 /** Pages and commands say in the same words what a copy lacks. */
 const LACKS = '^src/peer/base/lacks\\.ts$';
 /** The numbers of an instance's events. It imports nothing. */
 const EVENT_LIMITS = '^src/api/event-limits\\.ts$';
 /** The types of the library. It imports nothing, so that the package needs no other declarations. */
-const PEER_CONTROL = '^src/peer/control/peer-control\\.ts$';
+const PEER_CONTROL = '^src/sharing/base/peer-control\\.ts$';
 /** Makes untrusted text harmless, wherever it is shown. */
 const VISIBLE_TEXT = '^src/runtime/text/visible-text\\.ts$';
 /** Pages and commands show dates and unknown sizes alike. These files import nothing. */
@@ -43,7 +43,8 @@ const LAYERS = {
   tracker: ['base', 'swarms', 'state', 'answering', 'forwarding', 'front-ends', 'db-manager', 'threads', 'assembly'],
   'tracker/db-manager': ['sql', 'users', 'migrations', 'tables', 'loading|listing|dumps|backup'],
   'tracker/threads': ['inspection|https|readers', 'serve'],
-  peer: ['base', 'disk', 'store', 'swarm', 'discovery', 'content', 'urls', 'paths', 'sending', 'control'],
+  peer: ['base', 'disk', 'store', 'swarm', 'discovery', 'content'],
+  sharing: ['base', 'machines', 'versions', 'urls|update', 'entries', 'follow', 'paths', 'send', 'classroom', 'items'],
   cli: ['terminal', 'options', 'tracker-client|processes', 'instance|peer', 'admin|service'],
 };
 
@@ -116,19 +117,20 @@ module.exports = {
       to: {},
     },
     {
-      name: 'commands-and-routes-use-the-peer-through-control',
+      name: 'commands-and-routes-use-the-client-through-sharing',
       severity: 'error',
-      from: { path: '^src/', pathNot: layer('peer') },
-      to: { path: layer('peer'), pathNot: layer('peer/control') },
+      from: { path: '^src/', pathNot: layer('(peer|sharing)') },
+      to: { path: layer('peer') },
     },
     {
-      name: 'only-control-assembles-a-peer',
+      name: 'only-items-assembles-a-peer',
       severity: 'error',
-      from: { path: '^src/', pathNot: layer('peer') },
-      to: { path: '^src/peer/control/peer\\.ts$' },
+      from: { path: '^src/', pathNot: layer('sharing/items') },
+      to: { path: '^src/sharing/items/peer\\.ts$' },
     },
     ...Object.entries(LAYERS).flatMap(layerRules),
     allInLayers('peer'),
+    allInLayers('sharing'),
     allInLayers('tracker', TRACKER_ENTRY_POINTS),
     // The DB Manager stands beside the way of an announce.
     forbid('tracker/db-manager', ['tracker/answering', 'tracker/forwarding', 'tracker/front-ends']),
@@ -150,18 +152,19 @@ module.exports = {
       from: { path: layer('bittorrent') },
       to: { dependencyTypes: ['core', 'npm', 'npm-dev'] },
     },
-    forbid('runtime', ['bittorrent', 'net', 'cluster', 'tracker', 'peer', 'api', 'cli']),
+    forbid('runtime', ['bittorrent', 'net', 'cluster', 'tracker', 'peer', 'sharing', 'api', 'cli']),
     {
       name: 'bittorrent-takes-only-the-error-base-from-runtime',
       severity: 'error',
       from: { path: layer('bittorrent') },
       to: { path: layer('runtime'), pathNot: '^src/runtime/coded-error\\.ts$' },
     },
-    forbid('bittorrent', ['net', 'cluster', 'tracker', 'peer', 'api', 'cli']),
-    forbid('net', ['cluster', 'tracker', 'peer', 'api', 'cli']),
-    forbid('cluster', ['bittorrent', 'tracker', 'peer', 'api', 'cli']),
-    forbid('tracker', ['peer', 'api', 'cli']),
-    forbid('peer', ['tracker', 'api', 'cli']),
+    forbid('bittorrent', ['net', 'cluster', 'tracker', 'peer', 'sharing', 'api', 'cli']),
+    forbid('net', ['cluster', 'tracker', 'peer', 'sharing', 'api', 'cli']),
+    forbid('cluster', ['bittorrent', 'tracker', 'peer', 'sharing', 'api', 'cli']),
+    forbid('tracker', ['peer', 'sharing', 'api', 'cli']),
+    forbid('peer', ['tracker', 'sharing', 'api', 'cli']),
+    forbid('sharing', ['tracker', 'api', 'cli']),
     forbid('api', ['cli']),
   ],
   options: {

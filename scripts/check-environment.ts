@@ -18,7 +18,7 @@ const IN_TESTS: readonly Rule[] = [
   ],
 ];
 
-const files = execFileSync('git', ['ls-files', 'src/peer/*.ts'], { encoding: 'utf8' });
+const files = execFileSync('git', ['ls-files', 'src/peer/*.ts', 'src/sharing/*.ts'], { encoding: 'utf8' });
 for (const file of files.trim().split('\n')) {
   const rules = /\.(?:test|conformance)\.ts$|\/testing\//.test(file) ? IN_TESTS : IN_SOURCE;
   for (const [index, line] of readFileSync(file, 'utf8').split('\n').entries()) {

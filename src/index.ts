@@ -1,9 +1,9 @@
 // The library: the only entry for other programs (docs/LIBRARY.md). Whatever it exports is a promise to them.
 // Each function loads its code when it is called, so a program pays only for what it uses.
 
-import type { Address, ContentHandle, PeerControl } from './peer/control/peer-control.ts';
+import type { Address, ContentHandle, PeerControl } from './sharing/base/peer-control.ts';
 
-export type * from './peer/control/peer-control.ts';
+export type * from './sharing/base/peer-control.ts';
 
 export interface PeerOptions {
   /**
@@ -112,7 +112,7 @@ export async function startTracker(options: TrackerOptions = {}): Promise<Runnin
 
 async function loadAndOpenPeer(options: PeerOptions): Promise<PeerControl> {
   const [control, { parseMemberKey }, { DEFAULT_GROUP }, { resolve }] = await Promise.all([
-    import('./peer/control/open-peer.ts'),
+    import('./sharing/items/open-peer.ts'),
     import('./cluster/transport/member-key.ts'),
     import('./bittorrent/tracker-service.ts'),
     import('node:path'),

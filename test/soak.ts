@@ -29,7 +29,7 @@ const importing = (files: readonly string[], module: string) =>
 const withVariants = (['quick', 'system', 'timing'] as const)
   .flatMap((tier) => testFiles(tier))
   .filter((path) => helpersOf(path).has('src/runtime/testing/variants.ts'));
-const isOfPeer = (path: string) => path.startsWith('src/peer/');
+const isOfPeer = (path: string) => /^src\/(?:peer|sharing)\//.test(path);
 const underLoad = [...systemTests, ...testFiles('timing')].filter((path) =>
   helpersOf(path).has('test/faults/load-level.ts'),
 );

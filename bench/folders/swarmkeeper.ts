@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { SCAN_MS_PER_FILE } from '../../src/peer/paths/following/followed-files.ts';
+import { SCAN_MS_PER_FILE } from '../../src/sharing/follow/followed-files.ts';
 import { WITH_MEMORY_PROBE } from '../../test/harness/used-memory.ts';
 import { type Program, startProgram } from '../program.ts';
 import { LAUNCHER } from '../runner/install.ts';

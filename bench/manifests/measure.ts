@@ -4,9 +4,9 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { zipStream } from '../../src/api/peer/links/zip-stream.ts';
 import { DownloadManager } from '../../src/peer/content/download-manager.ts';
-import { servedContent } from '../../src/peer/control/served-content.ts';
 import { stateTable } from '../../src/peer/disk/state-table.ts';
 import type { Download } from '../../src/peer/swarm/download.ts';
+import { servedContent } from '../../src/sharing/items/files/served-content.ts';
 
 const HOST = '127.0.0.1';
 const LOOK_MS = 5;

@@ -9,7 +9,7 @@ import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
-import { folderOfSender } from '../../src/peer/sending/sender-folder.ts';
+import { folderOfSender } from '../../src/sharing/send/sender-folder.ts';
 import { type Program, startProgram } from '../program.ts';
 import { LAUNCHER } from '../runner/install.ts';
 import { announced, polled } from '../transfer/events.ts';

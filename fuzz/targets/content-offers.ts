@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { DELIVERY_MODES } from '../../src/peer/sending/delivery-mode.ts';
-import { MAX_TEXT_BYTES } from '../../src/peer/sending/message-fields.ts';
-import { decodeMessage, encodeMessage } from '../../src/peer/sending/offer-messages.ts';
+import { DELIVERY_MODES } from '../../src/sharing/send/delivery-mode.ts';
+import { MAX_TEXT_BYTES } from '../../src/sharing/send/message-fields.ts';
+import { decodeMessage, encodeMessage } from '../../src/sharing/send/offer-messages.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
@@ -9,7 +9,7 @@ import type { Target } from '../target.ts';
 /** Offers of contents to other machines, their reports, and what machines say about themselves. Without a key, anybody can send them. */
 export const contentOffers: Target = {
   name: 'content-offers',
-  covers: ['peer/sending/offer-messages.ts'],
+  covers: ['sharing/send/offer-messages.ts'],
   refusals: [],
   sample(random) {
     const infoHash = exactBytes(random, 20);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { typedDigest } from '../../src/peer/base/typed-digest.ts';
-import { DigestList } from '../../src/peer/urls/digests/digest-list.ts';
-import { fileNameOf, namesIn, parseUrl } from '../../src/peer/urls/typed-url.ts';
-import { UrlError } from '../../src/peer/urls/url-error.ts';
+import { DigestList } from '../../src/sharing/urls/digests/digest-list.ts';
+import { typedDigest } from '../../src/sharing/urls/typed-digest.ts';
+import { fileNameOf, namesIn, parseUrl } from '../../src/sharing/urls/typed-url.ts';
+import { UrlError } from '../../src/sharing/urls/url-error.ts';
 import { anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -11,7 +11,7 @@ const DIGEST = /^[0-9a-f]{64}$/;
 /** The URL of a file in the first line, and then a digest or a list of digests. */
 export const typedUrls: Target = {
   name: 'typed-urls',
-  covers: ['peer/urls/typed-url.ts', 'peer/base/typed-digest.ts', 'peer/urls/digests/list-formats.ts'],
+  covers: ['sharing/urls/typed-url.ts', 'sharing/urls/typed-digest.ts', 'sharing/urls/digests/list-formats.ts'],
   refusals: [UrlError],
   tokens: ['/', '..', '%2e', '%2f', '%5c', '%00', '%ff', '?', '#', '\n', ' *', 'SHA256 (', ') = ', ':', '\0'],
   sample(random) {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { changedPaths } from '../../src/peer/disk/switch/change.ts';
-import { parseRecord } from '../../src/peer/disk/switch/journal.ts';
-import { JOURNAL } from '../../src/peer/disk/switch/journal-schemas.ts';
-import { UpdateError } from '../../src/peer/disk/switch/update-error.ts';
+import { changedPaths } from '../../src/sharing/update/switch/change.ts';
+import { parseRecord } from '../../src/sharing/update/switch/journal.ts';
+import { JOURNAL } from '../../src/sharing/update/switch/journal-schemas.ts';
+import { UpdateError } from '../../src/sharing/update/switch/update-error.ts';
 import { anyList, anyText } from '../odd-values.ts';
 import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
@@ -12,7 +12,7 @@ const SHA1 = '7'.repeat(40);
 /** The journal of an update, which a later run reads from the work folder. */
 export const updateRecords: Target = {
   name: 'update-records',
-  covers: ['peer/disk/switch/journal.ts', 'peer/disk/work-folders/migrations/former-records.ts'],
+  covers: ['sharing/update/switch/journal.ts', 'sharing/update/work-folders/migrations/former-records.ts'],
   refusals: [UpdateError],
   tokens: ['../', '/', '\\u0000', 'null', '-1', '"format":4', '[]', '{}'],
   sample: (random) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { MAX_INTRODUCED, MAX_NAME_BYTES } from '../../src/peer/discovery/members/member-messages.ts';
-import { Election } from '../../src/peer/urls/election.ts';
-import { type FetchStatus, MAX_PASSED_ON, STATUS_FORMAT } from '../../src/peer/urls/fetch-status.ts';
+import { MAX_INTRODUCED, MAX_NAME_BYTES } from '../../src/sharing/machines/members/member-messages.ts';
+import { Election } from '../../src/sharing/urls/election.ts';
+import { type FetchStatus, MAX_PASSED_ON, STATUS_FORMAT } from '../../src/sharing/urls/fetch-status.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
 import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
@@ -12,7 +12,7 @@ const OWN: FetchStatus = { id: '80'.repeat(8), name: 'own', beat: 0, phase: 'wai
 /** What the machines that want the file of a URL tell each other. */
 export const urlClaims: Target = {
   name: 'url-claims',
-  covers: ['peer/urls/fetch-status.ts'],
+  covers: ['sharing/urls/fetch-status.ts'],
   refusals: [],
   tokens: ['i-1e', 'i3e', 'i4e', 'i5e', 'i9007199254740992e', '1:bl', '1:od', '1:h20:', 'le', 'de'],
   sample(random) {

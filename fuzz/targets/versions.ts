@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { testVersion } from '../../src/peer/base/versions/testing/test-versions.ts';
 import { encodeVersion, parseVersion, uncheckedVersion } from '../../src/peer/base/versions/version.ts';
-import { MAX_INTRODUCED, MAX_NAME_BYTES } from '../../src/peer/discovery/members/member-messages.ts';
+import { ContentVersion } from '../../src/peer/swarm/versions/content-version.ts';
+import { MAX_INTRODUCED, MAX_NAME_BYTES } from '../../src/sharing/machines/members/member-messages.ts';
 import {
   encodeSwarmMessage,
   MAX_HOPS,
   MAX_PROBLEM_BYTES,
   MAX_REPORTS_IN_MESSAGE,
   parseSwarmMessage,
-} from '../../src/peer/paths/versions/swarm-messages.ts';
-import { ContentVersion } from '../../src/peer/swarm/versions/content-version.ts';
+} from '../../src/sharing/versions/swarm-messages.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -20,8 +20,8 @@ export const versions: Target = {
   name: 'versions',
   covers: [
     'peer/base/versions/version.ts',
-    'peer/discovery/members/member-messages.ts',
-    'peer/paths/versions/swarm-messages.ts',
+    'sharing/machines/members/member-messages.ts',
+    'sharing/versions/swarm-messages.ts',
   ],
   refusals: [],
   tokens: ['i-1e', 'i25e', 'i4294967296e', '1:ml', '1:sd', '1:a16:', 'le', 'de'],

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { gzipSync } from 'node:zlib';
 import { Cookies } from '../../src/net/http/cookies.ts';
 import { HeadTidier } from '../../src/net/http/tidy-head.ts';
-import { isPage } from '../../src/peer/urls/server/not-the-file.ts';
-import { parseRateLimit } from '../../src/peer/urls/server/rate-limit.ts';
-import { Reply, START_BYTES } from '../../src/peer/urls/server/reply.ts';
-import { serverMessage } from '../../src/peer/urls/server/server-message.ts';
-import { parseFileName } from '../../src/peer/urls/server/suggested-name.ts';
 import { Scope } from '../../src/runtime/scope.ts';
+import { isPage } from '../../src/sharing/urls/server/not-the-file.ts';
+import { parseRateLimit } from '../../src/sharing/urls/server/rate-limit.ts';
+import { Reply, START_BYTES } from '../../src/sharing/urls/server/reply.ts';
+import { serverMessage } from '../../src/sharing/urls/server/server-message.ts';
+import { parseFileName } from '../../src/sharing/urls/server/suggested-name.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -18,10 +18,10 @@ export const webReplies: Target = {
   name: 'web-replies',
   covers: [
     'net/http/tidy-head.ts',
-    'peer/urls/digests/stated-digest.ts',
-    'peer/urls/server/encodings.ts',
-    'peer/urls/server/rate-limit.ts',
-    'peer/urls/server/suggested-name.ts',
+    'sharing/urls/digests/stated-digest.ts',
+    'sharing/urls/server/encodings.ts',
+    'sharing/urls/server/rate-limit.ts',
+    'sharing/urls/server/suggested-name.ts',
   ],
   refusals: [],
   tokens: ['\r\n', '\n', '\n\n', '\n ', ' :', ',', ';', '"', '../', '<!--', '-->', 'HTTP/1.1 103 \r\n\r\n'],

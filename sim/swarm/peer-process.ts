@@ -3,10 +3,10 @@ import { parseMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { EitherPeerTransport } from '../../src/peer/base/transport/either-peer-transport.ts';
 import { openPeerTransport } from '../../src/peer/base/transport/open-peer-transport.ts';
 import type { PeerTransport } from '../../src/peer/base/transport/peer-transport.ts';
-import type { LocalPeer } from '../../src/peer/control/local-peer.ts';
-import { type OpenPeerOptions, openPeer } from '../../src/peer/control/open-peer.ts';
 import { InProcessMachine } from '../../src/peer/store/testing/in-process-machine.ts';
 import type { Environment, Scope } from '../../src/runtime/scope.ts';
+import type { LocalPeer } from '../../src/sharing/items/local-peer.ts';
+import { type OpenPeerOptions, openPeer } from '../../src/sharing/items/open-peer.ts';
 import type { Process } from './world/process.ts';
 import { TcpTransport } from './world/tcp-transport.ts';
 

@@ -4,7 +4,7 @@ import { FOCUSES } from './scenario/focuses.ts';
 import type { Focus } from './scenario/run-seed.ts';
 
 interface PlantedFault {
-  /** By their files below `src/peer/`. Each `right` text must occur there exactly once. */
+  /** By their files below `src/`. Each `right` text must occur there exactly once. */
   readonly edits: Readonly<Record<string, readonly { readonly right: string; readonly wrong: string }[]>>;
   /** Where a test searches for it. Many seeds must find it there, because each change of the peer changes which do. */
   readonly focus: Focus;
@@ -17,7 +17,7 @@ export const FAULTS = {
   'hashing-unguarded': {
     focus: { story: 'get', actions: ['disk error in recheck'] },
     edits: {
-      'content/content-loop.ts': [
+      'peer/content/content-loop.ts': [
         {
           right: 'this.#stepFailed(name, error as StoreError, signal.aborted);',
           wrong: "if (name === 'hash') throw error; this.#stepFailed(name, error, signal.aborted);",
@@ -28,7 +28,7 @@ export const FAULTS = {
   'claim-ends-hashing': {
     focus: { story: 'get', actions: ['pause around recheck'] },
     edits: {
-      'content/next-state.ts': [
+      'peer/content/next-state.ts': [
         {
           right: "state.name !== 'hashing' && needsHashing(desired, download)",
           wrong: "state.name !== 'hashing' && (desired.doubtsAll || desired.doubted)",
@@ -45,8 +45,8 @@ export const FAULTS = {
   'thread-after-close': {
     focus: { story: 'copies', actions: ['close overtakes'] },
     edits: {
-      'swarm/piece-filler.ts': [{ right: 'signal.throwIfAborted();', wrong: '' }],
-      'store/reuse/earlier-versions.ts': [
+      'peer/swarm/piece-filler.ts': [{ right: 'signal.throwIfAborted();', wrong: '' }],
+      'peer/store/reuse/earlier-versions.ts': [
         { right: 'import type { Scope }', wrong: 'import { Scope }' },
         { right: 'if (!stored || scope.isClosed)', wrong: 'if (!stored)' },
         {
@@ -59,7 +59,7 @@ export const FAULTS = {
   'wait-after-close': {
     focus: { story: 'follow', actions: ['ask and close'] },
     edits: {
-      'control/awaited-names.ts': [
+      'sharing/items/get/awaited-names.ts': [
         { right: 'import type { Scope }', wrong: 'import { Scope }' },
         {
           right: 'this.#scope.child()',
@@ -71,38 +71,44 @@ export const FAULTS = {
   'version-overtakes-switch': {
     focus: { story: 'follow', actions: ['version overtakes'] },
     edits: {
-      'paths/following/follower.ts': [{ right: 'renamed.length > 0 && !this.#hasArrived(overtaken!)', wrong: 'false' }],
+      'sharing/follow/follower.ts': [{ right: 'renamed.length > 0 && !this.#hasArrived(overtaken!)', wrong: 'false' }],
     },
   },
   'key-of-the-folder': {
     focus: { story: 'nightly', actions: ['rename the source'] },
     edits: {
-      'sending/arrival.ts': [{ right: '{ ...offered, proven }', wrong: 'offered' }],
+      'sharing/send/arrival.ts': [{ right: '{ ...offered, proven }', wrong: 'offered' }],
     },
   },
   'original-deleted': {
     focus: { story: 'original', actions: ['save over it'] },
     edits: {
-      'store/ownership/originals.ts': [{ right: "() => sharedAs === 'originals'", wrong: '() => false' }],
+      'peer/store/ownership/originals.ts': [{ right: "() => sharedAs === 'originals'", wrong: '() => false' }],
     },
   },
   'private-stays-shared': {
     focus: { story: 'url', actions: ['get in private'] },
     edits: {
-      'urls/shared-file.ts': [{ right: 'request ? request.isShared && !isPaused', wrong: 'request ? !isPaused' }],
-      'control/status-list.ts': [{ right: ' && entry.contents.every((content) => content.isPrivate)', wrong: '' }],
+      'sharing/urls/shared-file.ts': [
+        { right: 'request ? request.isShared && !isPaused', wrong: 'request ? !isPaused' },
+      ],
+      'sharing/items/status/status-list.ts': [
+        { right: ' && entry.contents.every((content) => content.isPrivate)', wrong: '' },
+      ],
     },
   },
   'copy-elsewhere-counts': {
     focus: { story: 'twins', actions: ['trial and release'] },
     edits: {
-      'sending/destination.ts': [{ right: 'if (same && !entry && isInPlace(same, own, arrival))', wrong: 'if (same)' }],
+      'sharing/send/destination.ts': [
+        { right: 'if (same && !entry && isInPlace(same, own, arrival))', wrong: 'if (same)' },
+      ],
     },
   },
   'undo-loses-folder': {
     focus: { story: 'nightly', actions: ['interrupt and undo'] },
     edits: {
-      'sending/destination.ts': [
+      'sharing/send/destination.ts': [
         {
           right: "keep : { action: 'cancel', entry }",
           wrong: "keep : { action: 'update', entry, obsolete: [content] }",
@@ -114,32 +120,34 @@ export const FAULTS = {
     focus: FOCUSES['equal-folders'],
     check: 'wrong-recipient',
     edits: {
-      'paths/same-bytes.ts': [{ right: 'if (listed.sent || hasAudience(listed))', wrong: 'if (false)' }],
-      'paths/path-hash.ts': [{ right: 'return await isDeliveredElsewhere(plain, peer);', wrong: 'return false;' }],
-      'control/previews/send-plan.ts': [{ right: 'entryId === entry.id', wrong: 'true' }],
+      'sharing/entries/same-bytes.ts': [{ right: 'if (listed.sent || hasAudience(listed))', wrong: 'if (false)' }],
+      'sharing/entries/path-hash.ts': [
+        { right: 'return await isDeliveredElsewhere(plain, peer);', wrong: 'return false;' },
+      ],
+      'sharing/items/share/previews/send-plan.ts': [{ right: 'entryId === entry.id', wrong: 'true' }],
     },
   },
   'twin-ends-share': {
     focus: FOCUSES['shared-twin'],
     edits: {
-      'paths/share-path.ts': [{ right: "if (verdict === 'serve') await twins.addOpen(listed);", wrong: '' }],
+      'sharing/entries/share-path.ts': [{ right: "if (verdict === 'serve') await twins.addOpen(listed);", wrong: '' }],
     },
   },
   'update-deletes-other-folder': {
     focus: FOCUSES['other-folder'],
     check: 'lost-file',
     edits: {
-      'sending/replaced-folder.ts': [{ right: 'if (wasUpdate)', wrong: 'if (true)' }],
+      'sharing/send/replaced-folder.ts': [{ right: 'if (wasUpdate)', wrong: 'if (true)' }],
     },
   },
   'update-reaches-followers': {
     focus: FOCUSES.follower,
     check: 'foreign-version',
     edits: {
-      'paths/versions/publisher.ts': [
+      'sharing/versions/publisher.ts': [
         { right: 'keyOf(path, audience,', wrong: "keyOf(path.split('/').at(-1), audience," },
       ],
-      'control/deliveries/delivered-version.ts': [
+      'sharing/send/deliveries/delivered-version.ts': [
         {
           right: '  const name = nameOf({ origin, version: own });',
           wrong: '  origin = basename(origin); const name = nameOf({ origin, version: own });',
@@ -151,7 +159,7 @@ export const FAULTS = {
     focus: FOCUSES['old-address'],
     check: 'wrong-recipient',
     edits: {
-      'sending/machine-table.ts': [
+      'sharing/send/machine-table.ts': [
         { right: 'return this.#isPinned(machine, pin);', wrong: 'return this.includes(machine, pin.host);' },
       ],
     },
@@ -159,13 +167,13 @@ export const FAULTS = {
   'rename-ends-delivery': {
     focus: FOCUSES['renamed-sender'],
     edits: {
-      'control/start-share.ts': [{ right: 'continued?.sent', wrong: 'undefined' }],
+      'sharing/items/share/start-share.ts': [{ right: 'continued?.sent', wrong: 'undefined' }],
     },
   },
   'first-delivery-stays-stopped': {
     focus: FOCUSES['full-disk'],
     edits: {
-      'sending/destination.ts': [{ right: ' && !(await entry.versions.isUnfinished(content.sha1))', wrong: '' }],
+      'sharing/send/destination.ts': [{ right: ' && !(await entry.versions.isUnfinished(content.sha1))', wrong: '' }],
     },
   },
 } satisfies Record<string, PlantedFault>;
@@ -185,7 +193,7 @@ export function faultyModules(name: FaultName): Map<string, string> {
   const fault: PlantedFault = FAULTS[name];
   const sources = new Map<string, string>();
   for (const [file, edits] of Object.entries(fault.edits)) {
-    const url = new URL(`../../src/peer/${file}`, import.meta.url);
+    const url = new URL(`../../src/${file}`, import.meta.url);
     let source = readFileSync(url, 'utf8');
     for (const { right, wrong } of edits) {
       const parts = source.split(right);

@@ -30,11 +30,12 @@ const STAND_INS: Record<string, string> = {
 };
 
 const LOADED_LATER = [
-  'store/writing/open-contents.ts',
-  'control/web-downloads.ts',
-  'control/previews/previews.ts',
-  'base/manifest/chunker.ts',
+  'peer/store/writing/open-contents.ts',
+  'peer/base/manifest/chunker.ts',
+  'sharing/items/get/web-downloads.ts',
+  'sharing/items/share/previews/previews.ts',
 ];
+const LOADED_LATER_IN_RELEASES = ['peer/control/web-downloads.ts', 'peer/control/previews/previews.ts'];
 
 /** Call it once, before anything imports the peer. */
 export async function simulateSystem(): Promise<void> {
@@ -73,7 +74,8 @@ export async function simulatedRelease(folder: string): Promise<typeof openPeerI
 /** Reading modules and compiling WebAssembly take real time, which must not pass during a run. */
 async function loadPeer(root: string): Promise<typeof openPeerIn> {
   const peerProcess = await import(`${root}sim/swarm/peer-process.ts`);
-  const modules = LOADED_LATER.map((path) => new URL(`src/peer/${path}`, root));
+  const paths = root === ROOT ? LOADED_LATER : [...LOADED_LATER, ...LOADED_LATER_IN_RELEASES];
+  const modules = paths.map((path) => new URL(`src/${path}`, root));
   // An earlier release may lack some of them.
   for (const url of modules.filter((each) => root === ROOT || existsSync(each))) await import(url.href);
   await useSimulatedClock(root);

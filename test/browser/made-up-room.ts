@@ -1,9 +1,9 @@
 // A room of any size for the page of one real peer. The machines are made up, and the peer's own code joins them.
 
-import { tally } from '../../src/peer/control/deliveries/delivery-summary.ts';
-import { countOf } from '../../src/peer/control/deliveries/hand-in-counts.ts';
-import { collectionsOf } from '../../src/peer/control/deliveries/hand-ins.ts';
-import { roomOf } from '../../src/peer/control/deliveries/room.ts';
+import { countOf } from '../../src/sharing/classroom/hand-in-counts.ts';
+import { collectionsOf } from '../../src/sharing/classroom/hand-ins.ts';
+import { roomOf } from '../../src/sharing/classroom/room.ts';
+import { tally } from '../../src/sharing/send/deliveries/delivery-summary.ts';
 import type { Page } from './browser.ts';
 
 const EXAM_ID = 'e'.repeat(32);

@@ -30,7 +30,7 @@ function areaOf(file: string): string {
   if (tierOf(file) !== 'quick' && !isCostlyUnitTest(file)) return file;
   // These replace Node's modules for the whole process.
   if (/\.sim\.(?:system\.)?test\.ts$/.test(file)) return 'simulated';
-  const depth = file.startsWith('src/peer/') ? 3 : 2;
+  const depth = /^src\/(?:peer|sharing)\//.test(file) ? 3 : 2;
   return dirname(file).split('/').slice(0, depth).join('/');
 }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import { formatCommand } from '../../src/cli/terminal/format-command.ts';
 import { textWidth } from '../../src/cli/terminal/text-width.ts';
-import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
+import { TestSite } from '../../src/sharing/urls/testing/test-site.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { runSwarmkeeper, SWARMKEEPER, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';

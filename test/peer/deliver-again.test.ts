@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { connectPeer } from '../../src/index.ts';
-import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { entriesOf, readEntries, writeEntries } from '../../src/sharing/update/stage/testing/random-trees.ts';
 import { Stage } from './stage.ts';
 
 const RESET = { sheet: 'Answer:', 'sheet (edited)': '42' };

@@ -7,8 +7,8 @@ import { basename, join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { connectPeer } from '../../src/index.ts';
-import { Room } from '../../src/peer/control/testing/room.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { Room } from '../../src/sharing/items/testing/room.ts';
 import { type Ended, runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { Stage } from './stage.ts';
 

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { LocalData } from '../../src/peer/control/local-data.ts';
+import { LocalData } from '../../src/sharing/base/data-folder/local-data.ts';
 import { preloadedLibrary } from '../harness/preloaded-library.ts';
 import { runSwarmkeeper, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { Stage } from './stage.ts';

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { brotliCompressSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
-import { LOGIN_PAGE, RANGE_STYLES, sendFile, sendText } from '../../src/peer/urls/testing/odd-replies.ts';
+import { LOGIN_PAGE, RANGE_STYLES, sendFile, sendText } from '../../src/sharing/urls/testing/odd-replies.ts';
 
 export const FILE = randomBytes(300_000);
 const TAGGED = { etag: '"1"' };

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connectPeer } from '../../src/index.ts';
-import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
+import { TestSite } from '../../src/sharing/urls/testing/test-site.ts';
 import { PeerDaemon } from '../browser/peer-daemon.ts';
 import { Stage } from './stage.ts';
 

@@ -4,7 +4,7 @@ import { appendFileSync, cpSync, globSync, mkdirSync, readFileSync, symlinkSync,
 import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
-import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
+import { entriesOf, readEntries, writeEntries } from '../../src/sharing/update/stage/testing/random-trees.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { doneOf, Stage } from './stage.ts';
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
+import { TestSite } from '../../src/sharing/urls/testing/test-site.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { FILE, ODD_SERVERS } from './odd-servers.ts';

@@ -7,9 +7,9 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { TestSite } from '../../src/sharing/urls/testing/test-site.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { isRunning } from '../harness/processes.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';

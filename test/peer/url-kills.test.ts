@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { RandomServer } from '../../src/peer/urls/testing/random-server.ts';
-import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
 import { Random } from '../../src/runtime/testing/random.ts';
 import { scaled } from '../../src/runtime/testing/variants.ts';
+import { RandomServer } from '../../src/sharing/urls/testing/random-server.ts';
+import { TestSite } from '../../src/sharing/urls/testing/test-site.ts';
 import { openStage } from './url-stage.ts';
 
 const SEEDS = Number(process.env.URL_SEEDS ?? scaled({ usual: 8, soak: 100 }));

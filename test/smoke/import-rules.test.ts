@@ -32,6 +32,9 @@ const FORBIDDEN = [
   ['src/cli/instance', 'src/cli/peer/x.ts'],
   ['src/cli/peer', 'src/cli/instance/x.ts'],
   ['src/peer/store', 'src/peer/swarm/x.ts'],
+  ['src/peer/content', 'src/sharing/base/x.ts'],
+  ['src/sharing/send', 'src/sharing/classroom/x.ts'],
+  ['src/sharing/urls', 'src/sharing/update/x.ts'],
   ['web/src', 'src/tracker/swarms/x.ts'],
 ];
 const ALLOWED = [

@@ -4,9 +4,9 @@ import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { findPeer } from '../../src/api/peer/client/find-peer.ts';
-import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
-import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { entriesOf, readEntries, writeEntries } from '../../src/sharing/update/stage/testing/random-trees.ts';
+import { TestSite } from '../../src/sharing/urls/testing/test-site.ts';
 import { oldPeers } from './mixed-peers.ts';
 import { releaseOf, sourceOf } from './releases.ts';
 

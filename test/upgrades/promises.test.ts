@@ -14,7 +14,8 @@ import { type Age, mixedPeers } from './mixed-peers.ts';
 import { LAST_RELEASE, programOf, sourceOf } from './releases.ts';
 import { type Feature, unannounced, vanished } from './vanished-features.ts';
 
-const LIBRARY_TYPES = 'src/peer/control/peer-control.ts';
+const LIBRARY_TYPES = 'src/sharing/base/peer-control.ts';
+const RELEASED_TYPES = 'src/peer/control/peer-control.ts';
 const CHANGELOG = readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8');
 
 describe(`compared with ${LAST_RELEASE.version}`, () => {
@@ -67,7 +68,7 @@ describe(`compared with ${LAST_RELEASE.version}`, () => {
   test('the loss of a type or a method of the library is found', async () => {
     await using folder = await temporaryFolder();
     const smaller = join(folder.path, 'smaller.mts');
-    const old = JSON.stringify(join(await sourceOf(LAST_RELEASE), LIBRARY_TYPES));
+    const old = JSON.stringify(join(await sourceOf(LAST_RELEASE), RELEASED_TYPES));
     writeFileSync(smaller, `export type PeerControl = Omit<import(${old}).PeerControl, 'share'>;`);
     const gone = unannounced(await vanishedFromLibrary(smaller), '## 2.0.0\n');
     assert.ok(gone.includes('library PeerControl share') && gone.includes('library GetOptions'), gone.join('\n'));
@@ -141,7 +142,7 @@ async function routesAt(url: string): Promise<Feature[]> {
 /** Asks the compiler, because it also sees inherited members. @param file has the types to compare with those of the release */
 async function vanishedFromLibrary(file: string): Promise<Feature[]> {
   await using folder = await temporaryFolder();
-  const old = join(await sourceOf(LAST_RELEASE), LIBRARY_TYPES);
+  const old = join(await sourceOf(LAST_RELEASE), RELEASED_TYPES);
   const names = readFileSync(old, 'utf8').match(/(?<=^export (?:interface|type) )\w+(?= )/gm)!;
   const lines = [
     ...names.map((name) => `export const ${name}: never = null! as Exclude<keyof Old.${name}, keyof New.${name}>;`),

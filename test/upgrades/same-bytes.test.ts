@@ -25,22 +25,22 @@ type Modules = typeof import('../../src/peer/store/create-torrent/make-torrent.t
   typeof import('../../src/peer/store/create-torrent/hash-memory.ts') &
   typeof import('../../src/peer/store/testing/in-process-machine.ts') &
   typeof import('../../src/peer/store/testing/test-copy.ts') &
-  typeof import('../../src/peer/urls/work-folder.ts');
+  typeof import('../../src/sharing/urls/work-folder.ts');
 
-async function modulesIn(root: string): Promise<Modules> {
+async function modulesIn(root: string, urls: string): Promise<Modules> {
   const paths = [
-    'store/create-torrent/make-torrent',
-    'store/create-torrent/hash-memory',
-    'store/testing/in-process-machine',
-    'store/testing/test-copy',
-    'urls/work-folder',
+    'peer/store/create-torrent/make-torrent',
+    'peer/store/create-torrent/hash-memory',
+    'peer/store/testing/in-process-machine',
+    'peer/store/testing/test-copy',
+    `${urls}/work-folder`,
   ];
-  const all = await Promise.all(paths.map((path) => import(pathToFileURL(join(root, `src/peer/${path}.ts`)).href)));
+  const all = await Promise.all(paths.map((path) => import(pathToFileURL(join(root, `src/${path}.ts`)).href)));
   return Object.assign({}, ...all);
 }
 
-const former = await modulesIn(await sourceOf(releaseOf('0.6.0')));
-const present = await modulesIn(join(import.meta.dirname, '../..'));
+const former = await modulesIn(await sourceOf(releaseOf('0.6.0')), 'peer/urls');
+const present = await modulesIn(join(import.meta.dirname, '../..'), 'sharing/urls');
 
 /** Few lengths, so that files take the places of others, and pad files have equal lengths. */
 const length = fc.constantFrom(0, 1, 100, 100, 100, 700, PIECE, 3 * PIECE + 5, 9 * PIECE);

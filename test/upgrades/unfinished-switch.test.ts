@@ -3,20 +3,20 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { deleteTree } from '../../src/peer/disk/work-folders/hidden-tree.ts';
-import { workFoldersOf } from '../../src/peer/disk/work-folders/place.ts';
-import { LockedPlace } from '../../src/peer/store/stage/locked-place.ts';
-import { DiskSteps } from '../../src/peer/store/stage/testing/disk-steps.ts';
+import { workFoldersOf } from '../../src/peer/disk/place.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
+import { LockedPlace } from '../../src/sharing/update/stage/locked-place.ts';
+import { DiskSteps } from '../../src/sharing/update/stage/testing/disk-steps.ts';
 import {
   assertReported,
   NEW,
   OLD,
   userWithConflicts,
   VERSIONS,
-} from '../../src/peer/store/stage/testing/interrupted-update.ts';
-import { readEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
-import { TestPlace } from '../../src/peer/store/stage/testing/test-place.ts';
-import { inSoak } from '../../src/runtime/testing/variants.ts';
+} from '../../src/sharing/update/stage/testing/interrupted-update.ts';
+import { readEntries } from '../../src/sharing/update/stage/testing/random-trees.ts';
+import { TestPlace } from '../../src/sharing/update/stage/testing/test-place.ts';
+import { deleteTree } from '../../src/sharing/update/work-folders/hidden-tree.ts';
 import { enterPrivateNetwork } from '../clients/private-network.ts';
 import { releaseOf, sourceOf } from './releases.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
+import { entriesOf, readEntries, writeEntries } from '../../src/sharing/update/stage/testing/random-trees.ts';
 import { SWARMKEEPER, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { doneOf, Stage } from '../peer/stage.ts';
 import { programOf, releaseOf } from './releases.ts';

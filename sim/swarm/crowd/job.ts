@@ -1,5 +1,5 @@
-import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
-import type { Delivery } from '../../../src/peer/control/peer-control.ts';
+import type { Delivery } from '../../../src/sharing/base/peer-control.ts';
+import type { LocalPeer } from '../../../src/sharing/items/local-peer.ts';
 import { PORT } from '../peer-process.ts';
 import { NAME, SOURCE_PATH } from '../scenario/source.ts';
 import type { Crowd } from './crowd.ts';

@@ -1,4 +1,4 @@
-import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
+import type { LocalPeer } from '../../../src/sharing/items/local-peer.ts';
 import { openPeerIn, type PeerSettings } from '../peer-process.ts';
 import { Machine } from '../world/machine.ts';
 import type { Network } from '../world/network.ts';

@@ -1,8 +1,8 @@
 // A user shares a file or folder, damages it, and gets it back from a neighbour in any way that the peer offers. It
 // remains the user's, so no removal may delete any of it. The user also shares a copy, and shares and sends the same path.
 
-import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
 import type { Random } from '../../../src/runtime/testing/random.ts';
+import type { LocalPeer } from '../../../src/sharing/items/local-peer.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { eventually, isWorking } from '../scenario/checks.ts';
 import { pathOf, rowsAt } from '../scenario/entry-check.ts';

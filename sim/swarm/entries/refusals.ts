@@ -3,7 +3,7 @@
 
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
-import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
+import type { LocalPeer } from '../../../src/sharing/items/local-peer.ts';
 import { DATA } from '../peer-process.ts';
 import { isWorking } from '../scenario/checks.ts';
 import { pathOf, rowsAt } from '../scenario/entry-check.ts';

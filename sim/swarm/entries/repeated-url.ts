@@ -2,8 +2,8 @@
 // keeps one row. The last command decides whether that row is private, and a private file reaches no neighbour.
 
 import { hash } from 'node:crypto';
-import type { ContentHandle } from '../../../src/peer/control/peer-control.ts';
 import type { Random } from '../../../src/runtime/testing/random.ts';
+import type { ContentHandle } from '../../../src/sharing/base/peer-control.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { pathOf, rowsAt } from '../scenario/entry-check.ts';
 import { describe } from '../scenario/program.ts';

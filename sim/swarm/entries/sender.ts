@@ -1,8 +1,8 @@
 // A user who delivers builds. Whenever the peer counts a machine as done, this compares the claim with that machine's
 // disk. Whenever an update fails, it checks that nothing has travelled.
 
-import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
-import type { Delivery, MachineStatus } from '../../../src/peer/control/peer-control.ts';
+import type { Delivery, MachineStatus } from '../../../src/sharing/base/peer-control.ts';
+import type { LocalPeer } from '../../../src/sharing/items/local-peer.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { PATIENCE_MS } from '../scenario/checks.ts';
 import { pathOf } from '../scenario/entry-check.ts';

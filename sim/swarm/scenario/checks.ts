@@ -1,7 +1,7 @@
 // What must come true once the faults are over. Each function throws a `Violation`.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../src/sharing/base/peer-control.ts';
 import { Violation, type World } from '../world/world.ts';
 import { describe, type Program } from './program.ts';
 import { NAME, readTree, SOURCE_PATH } from './source.ts';

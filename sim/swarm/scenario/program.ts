@@ -1,8 +1,8 @@
-import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
-import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
-import type { PeerService } from '../../../src/peer/control/service/peer-service.ts';
-import { confirmEveryCode } from '../../../src/peer/control/testing/confirm-codes.ts';
 import { Emitter } from '../../../src/runtime/emitter.ts';
+import type { ContentStatus } from '../../../src/sharing/base/peer-control.ts';
+import type { LocalPeer } from '../../../src/sharing/items/local-peer.ts';
+import type { PeerService } from '../../../src/sharing/items/service/peer-service.ts';
+import { confirmEveryCode } from '../../../src/sharing/items/testing/confirm-codes.ts';
 import { openPeerIn, type PeerSettings } from '../peer-process.ts';
 import type { Access } from '../world/disk.ts';
 import type { Machine } from '../world/machine.ts';

@@ -1,5 +1,5 @@
-import type { GetOptions } from '../../../src/peer/control/peer-control.ts';
 import type { Random } from '../../../src/runtime/testing/random.ts';
+import type { GetOptions } from '../../../src/sharing/base/peer-control.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { NAME, SOURCE_PATH, Source } from './source.ts';
 import type { TransferStoryName } from './story-names.ts';

@@ -1,8 +1,8 @@
 import { inspect } from 'node:util';
-import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
-import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
-import type { PeerService } from '../../../src/peer/control/service/peer-service.ts';
 import type { Random } from '../../../src/runtime/testing/random.ts';
+import type { ContentStatus } from '../../../src/sharing/base/peer-control.ts';
+import type { LocalPeer } from '../../../src/sharing/items/local-peer.ts';
+import type { PeerService } from '../../../src/sharing/items/service/peer-service.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import type { Inode } from '../world/inode.ts';
 import type { Machine } from '../world/machine.ts';

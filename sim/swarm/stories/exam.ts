@@ -1,5 +1,5 @@
-import type { DeliverySummary, MachineStatus } from '../../../src/peer/control/peer-control.ts';
-import { isOffered } from '../../../src/peer/sending/testing/offer-steps.ts';
+import type { DeliverySummary, MachineStatus } from '../../../src/sharing/base/peer-control.ts';
+import { isOffered } from '../../../src/sharing/send/testing/offer-steps.ts';
 import type { Program } from '../scenario/program.ts';
 import type { Lab, MachineOptions } from './lab.ts';
 

@@ -1,4 +1,4 @@
-// The publisher leaves before anybody has its newest version. `src/peer/paths/following/fallback.system.test.ts` adds
+// The publisher leaves before anybody has its newest version. `src/sharing/follow/fallback.system.test.ts` adds
 // a tracker.
 
 import assert from 'node:assert/strict';
@@ -7,7 +7,7 @@ import type { Lab } from './lab.ts';
 import { simulate } from './simulate.ts';
 
 // These must load after the simulated system.
-const { VersionedPath } = await import('../../../src/peer/paths/versioned-path.ts');
+const { VersionedPath } = await import('../../../src/sharing/entries/versioned-path.ts');
 const { DownloadFiles } = await import('../../../src/peer/swarm/download-files.ts');
 const { currentProcess } = await import('../world/process.ts');
 

@@ -5,8 +5,8 @@ import { scaled } from '../../../src/runtime/testing/variants.ts';
 import { DAY_MS, EXAM, Exam, NOTICED_MS, offersOf } from './exam.ts';
 import { simulate } from './simulate.ts';
 
-const { collectionsNow } = await import('../../../src/peer/control/deliveries/collections-now.ts');
-const { countOf } = await import('../../../src/peer/control/deliveries/hand-in-counts.ts');
+const { collectionsNow } = await import('../../../src/sharing/items/collections-now.ts');
+const { countOf } = await import('../../../src/sharing/classroom/hand-in-counts.ts');
 
 const SOURCE = '/home/test';
 const COPY = '/downloads/from-teacher/test';

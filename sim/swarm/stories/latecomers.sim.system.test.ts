@@ -87,7 +87,7 @@ for (const when of ['keeps running', 'restarts']) {
   simulate(
     `a machine that is forgotten or returns without the label gets nothing, if the sender ${when}`,
     async (lab) => {
-      const { forgetMachines } = await import('../../../src/peer/control/deliveries/remembered-machines.ts');
+      const { forgetMachines } = await import('../../../src/sharing/send/deliveries/remembered-machines.ts');
       const exam = await Exam.open(lab);
       const [anna, ben, carl] = await exam.known('anna', 'ben', 'carl');
       await exam.restart(HOLIDAYS_MS);

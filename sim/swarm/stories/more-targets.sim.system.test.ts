@@ -106,7 +106,7 @@ simulate('correcting a mistyped name leaves nothing to wait for', async (lab) =>
 simulate(
   'a delivery that is refused, or cannot be saved, leaves the open one and its code as they were',
   async (lab) => {
-    const { EntryRecords } = await import('../../../src/peer/paths/entry-record.ts');
+    const { EntryRecords } = await import('../../../src/sharing/entries/entry-record.ts');
     const exam = await Exam.open(lab, { key: null });
     const anna = await exam.pupil('anna');
     const sha1 = await exam.send('anna');

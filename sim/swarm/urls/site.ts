@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { ContentStatus, WebStatus } from '../../../src/peer/control/peer-control.ts';
+import type { ContentStatus, WebStatus } from '../../../src/sharing/base/peer-control.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { Program } from '../scenario/program.ts';
 import { Machine } from '../world/machine.ts';

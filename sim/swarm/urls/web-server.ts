@@ -1,5 +1,5 @@
-import type { Web } from '../../../src/peer/urls/web.ts';
 import { untilAborted } from '../../../src/runtime/until-aborted.ts';
+import type { Web } from '../../../src/sharing/urls/web.ts';
 import type { Machine } from '../world/machine.ts';
 import { currentProcess } from '../world/process.ts';
 import { systemError } from '../world/system-error.ts';

@@ -1,4 +1,4 @@
-import type { DeliverySummary } from '../../../src/peer/control/peer-control.ts';
+import type { DeliverySummary } from '../../../src/sharing/base/peer-control.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { Program } from '../scenario/program.ts';
 import { NAME, readTree, SOURCE_PATH, Source } from '../scenario/source.ts';

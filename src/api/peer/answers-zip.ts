@@ -2,20 +2,15 @@
 // text file in the archive names whatever is not in it.
 
 import { basename } from 'node:path';
-import {
-  answersOf,
-  countOf,
-  earlierVersionsOf,
-  type ListedAnswer,
-} from '../../peer/control/deliveries/hand-in-counts.ts';
-import type { Collection } from '../../peer/control/deliveries/hand-ins.ts';
-import { lacksInWords } from '../../peer/control/left-out.ts';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import { folderOfSender } from '../../peer/control/machine-names.ts';
-import type { ServedFile } from '../../peer/control/served-content.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { localMinute } from '../../runtime/text/local-time.ts';
 import { shownName } from '../../runtime/text/visible-text.ts';
+import { answersOf, countOf, earlierVersionsOf, type ListedAnswer } from '../../sharing/classroom/hand-in-counts.ts';
+import type { Collection } from '../../sharing/classroom/hand-ins.ts';
+import type { ServedFile } from '../../sharing/items/files/served-content.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
+import { folderOfSender } from '../../sharing/items/machine-names.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
+import { lacksInWords } from '../../sharing/items/share/left-out.ts';
 import { type ZipStream, zipStream } from './links/zip-stream.ts';
 import { readableContent } from './peer-routes.ts';
 

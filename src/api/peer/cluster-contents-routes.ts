@@ -1,5 +1,5 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ContentsQuerySchema, ErrorSchema } from '../schemas.ts';
 import { refuse } from './peer-errors.ts';
 import { ClusterContentsSchema } from './peer-schemas.ts';

@@ -1,4 +1,4 @@
-import type { LocalContent } from '../../peer/control/local-content.ts';
+import type { LocalContent } from '../../sharing/items/local-content.ts';
 import type { EventStream } from './event-stream.ts';
 import { type ContentChanges, type ContentSnapshot, LOOK_MS } from './peer-schemas.ts';
 import { base64, changedRuns } from './piece-map.ts';

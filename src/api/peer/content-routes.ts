@@ -1,7 +1,7 @@
 // Routes for the details of one content: its pieces, peers and files.
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { ChunksQuerySchema, ChunksSchema } from './chunk-schemas.ts';
 import { tellContent } from './content-events.ts';

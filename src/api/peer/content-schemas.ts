@@ -1,7 +1,7 @@
 // The contents of a peer: their state, how to add and resume them, their pieces and peers, and the list of the cluster.
 
 import { z } from 'zod';
-import { PIECE_ACTIVE, PIECE_HERE } from '../../peer/control/limits.ts';
+import { PIECE_ACTIVE, PIECE_HERE } from '../../sharing/base/limits.ts';
 import { ContentSchema, ContentsSchema, Sha1Schema } from '../schemas.ts';
 import { DeliverySchema } from './delivery-schemas.ts';
 import {

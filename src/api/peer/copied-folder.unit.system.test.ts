@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { arrivalOf } from '../../peer/control/incomplete-copy.ts';
-import { openPeer } from '../../peer/control/open-peer.ts';
-import type { GetOptions, PeerControl } from '../../peer/control/peer-control.ts';
 import { listEntries, makeEntries } from '../../peer/disk/tree/testing/disk-tree.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import type { GetOptions, PeerControl } from '../../sharing/base/peer-control.ts';
+import { openPeer } from '../../sharing/items/open-peer.ts';
+import { arrivalOf } from '../../sharing/items/status/incomplete-copy.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 
 test('folders between two peers', async (t) => {

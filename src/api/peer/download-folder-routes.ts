@@ -1,5 +1,5 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import type { AllowedFolders } from '../../peer/control/service/allowed-folders.ts';
+import type { AllowedFolders } from '../../sharing/items/service/allowed-folders.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { DownloadFolderQuerySchema, DownloadFolderSchema } from './file-schemas.ts';
 

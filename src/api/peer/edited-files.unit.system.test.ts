@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { appendFile, readFile, rename, rm, symlink, utimes, writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
-import type { GetOptions } from '../../peer/control/peer-control.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import type { GetOptions } from '../../sharing/base/peer-control.ts';
 import type { ContentFolderView } from './file-schemas.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 

@@ -3,10 +3,10 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { openPeer } from '../../peer/control/open-peer.ts';
 import { makeEntries } from '../../peer/disk/tree/testing/disk-tree.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { openPeer } from '../../sharing/items/open-peer.ts';
 import { ContentFolderSchema } from './file-schemas.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 

@@ -2,9 +2,9 @@
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
-import { isTorrentPath } from '../../peer/control/torrent-path.ts';
+import { isTorrentPath } from '../../sharing/items/get/torrent-path.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ApiError } from '../api-errors.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { AwaitNameSchema, ContentParamsSchema } from './content-schemas.ts';

@@ -1,12 +1,12 @@
 // Routes for handing in, and for the answers that have come.
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import { collectionsNow } from '../../peer/control/deliveries/collections-now.ts';
-import { answersOf, countOf, earlierVersionsOf } from '../../peer/control/deliveries/hand-in-counts.ts';
-import { type Collection, hasAnswers } from '../../peer/control/deliveries/hand-ins.ts';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import { PeerError } from '../../peer/control/peer-error.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import { PeerError } from '../../sharing/base/peer-error.ts';
+import { answersOf, countOf, earlierVersionsOf } from '../../sharing/classroom/hand-in-counts.ts';
+import { type Collection, hasAnswers } from '../../sharing/classroom/hand-ins.ts';
+import { collectionsNow } from '../../sharing/items/collections-now.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { AnswersSchema, HandInsSchema, HandOutParamsSchema } from './delivery-schemas.ts';
 import { fileHeaders } from './file-headers.ts';

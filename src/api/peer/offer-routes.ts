@@ -2,8 +2,8 @@
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
 import { CodeAnswerSchema, CodeParamsSchema } from './code-schemas.ts';
 import { NearbyMachinesSchema } from './machine-schemas.ts';

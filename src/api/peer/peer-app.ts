@@ -1,6 +1,6 @@
 import type { FastifyBaseLogger, FastifyInstance } from 'fastify';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { senderOf } from '../access/client-address.ts';
 import { HostNames } from '../access/host-names.ts';
 import { limitRequests } from '../access/request-limits.ts';

@@ -1,4 +1,4 @@
-import { NameTakenError, PeerError } from '../../peer/control/peer-error.ts';
+import { NameTakenError, PeerError } from '../../sharing/base/peer-error.ts';
 import { ApiError } from '../api-errors.ts';
 
 /** The status for each code of a `PeerError`. */

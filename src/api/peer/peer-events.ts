@@ -2,12 +2,12 @@
 // in a single message. A client that falls behind gets a new snapshot once it has caught up. Nothing is computed while
 // no client is connected.
 
-import type { LocalPeer, StatusWatch } from '../../peer/control/local-peer.ts';
-import type { Shares } from '../../peer/control/service/shares.ts';
-import type { TransferHistory } from '../../peer/control/service/transfer-history.ts';
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import type { Emitter } from '../../runtime/emitter.ts';
 import { Scope } from '../../runtime/scope.ts';
+import type { LocalPeer, StatusWatch } from '../../sharing/items/local-peer.ts';
+import type { Shares } from '../../sharing/items/service/shares.ts';
+import type { TransferHistory } from '../../sharing/items/service/transfer-history.ts';
 import type { EventStream } from './event-stream.ts';
 import { LOOK_MS, type OfferView, type PeerStatus } from './peer-schemas.ts';
 

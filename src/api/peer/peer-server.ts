@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { createHttpServer, TIMEOUTS } from '../http-server.ts';
 import { LazyApp } from '../lazy-app.ts';
 import { Links, type LinksOptions } from './links/links.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { mapPieces } from '../../peer/control/piece-states.ts';
+import { mapPieces } from '../../sharing/items/files/piece-states.ts';
 import { MAX_AVAILABILITY, PIECE_ACTIVE, PIECE_HERE } from './peer-schemas.ts';
 import { changedRuns } from './piece-map.ts';
 

@@ -1,8 +1,8 @@
 // The three steps of sharing and sending on the pages: choose a path, see what would go to whom, and send exactly that.
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import { browseDisk } from '../../peer/control/service/disk-browser.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import { browseDisk } from '../../sharing/items/service/disk-browser.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { refuse } from './peer-errors.ts';
 import {

@@ -1,7 +1,7 @@
 // Choosing a path on the peer's disk, and the preview of sharing or sending it.
 
 import { z } from 'zod';
-import { MAX_TICKS } from '../../peer/control/limits.ts';
+import { MAX_TICKS } from '../../sharing/base/limits.ts';
 import { Sha1Schema } from '../schemas.ts';
 import { bytes, count, MAX_TEXT, text } from './field-schemas.ts';
 import { FolderSchema, LeftOutGroupSchema, SendSchema } from './share-schemas.ts';

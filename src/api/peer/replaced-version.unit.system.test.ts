@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listenTo } from '../../../test/harness/server-sent-events.ts';
-import { Room } from '../../peer/control/testing/room.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { Room } from '../../sharing/items/testing/room.ts';
 import { startPeerApi } from './peer-server.ts';
 
 test('a page that has not heard of a new version yet gets its details under the old sha1', async (t) => {

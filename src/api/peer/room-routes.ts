@@ -2,11 +2,11 @@
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
-import { collectionsNow } from '../../peer/control/deliveries/collections-now.ts';
-import { countOf } from '../../peer/control/deliveries/hand-in-counts.ts';
-import { roomOf } from '../../peer/control/deliveries/room.ts';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import { countOf } from '../../sharing/classroom/hand-in-counts.ts';
+import { roomOf } from '../../sharing/classroom/room.ts';
+import { collectionsNow } from '../../sharing/items/collections-now.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { OwnTargetsSchema } from './machine-schemas.ts';
 import { RoomMachineParamsSchema, RoomQuerySchema, RoomSchema } from './room-schemas.ts';

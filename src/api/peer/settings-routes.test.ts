@@ -4,8 +4,8 @@ import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../cluster/transport/member-key.ts';
-import { savedKey, savedNames, saveKey } from '../../peer/control/saved-settings.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { savedKey, savedNames, saveKey } from '../../sharing/base/data-folder/saved-settings.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 
 const KEY = generateMemberKey();

@@ -2,9 +2,9 @@
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { type MemberKey, parseMemberKey } from '../../cluster/transport/member-key.ts';
-import { PeerError } from '../../peer/control/peer-error.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { decodeUserText, UserTextError } from '../../runtime/files/user-text.ts';
+import { PeerError } from '../../sharing/base/peer-error.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { refuse } from './peer-errors.ts';
 import { KeyChangeSchema, NamesChangeSchema, PeerStatusSchema } from './peer-schemas.ts';

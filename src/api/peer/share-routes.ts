@@ -3,7 +3,7 @@ import type { Readable } from 'node:stream';
 import type { FastifyReply } from 'fastify';
 import type { FastifyPluginAsyncZod, ZodTypeProvider } from 'fastify-type-provider-zod';
 import { z } from 'zod';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ApiError } from '../api-errors.ts';
 import { ErrorSchema } from '../schemas.ts';
 import {

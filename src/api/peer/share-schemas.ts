@@ -2,7 +2,7 @@
 // machines.
 
 import { z } from 'zod';
-import { MAX_ENTRIES, TARGET_PATTERN } from '../../peer/control/limits.ts';
+import { MAX_ENTRIES, TARGET_PATTERN } from '../../sharing/base/limits.ts';
 import { Sha1Schema } from '../schemas.ts';
 import {
   bytes,

@@ -1,8 +1,8 @@
 import type { ServerResponse } from 'node:http';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
-import { PeerError } from '../../peer/control/peer-error.ts';
-import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import { PeerError } from '../../sharing/base/peer-error.ts';
+import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { PeerIdentitySchema, PeerStatusSchema, TransferSchema } from './peer-schemas.ts';
 

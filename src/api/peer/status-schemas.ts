@@ -1,7 +1,7 @@
 // The peer as a whole: its tracker and folders, its rate limits, and the bytes that it has transferred.
 
 import { z } from 'zod';
-import { MAX_SAMPLES } from '../../peer/control/limits.ts';
+import { MAX_SAMPLES } from '../../sharing/base/limits.ts';
 import { CodesSchema } from './code-schemas.ts';
 import { bytes } from './field-schemas.ts';
 

@@ -1,6 +1,6 @@
 import { findPeer } from '../../api/peer/client/find-peer.ts';
 import type { PeerNote } from '../../api/peer/client/peer-note.ts';
-import { peerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
+import { peerFolder, trackerMemory } from '../../sharing/base/data-folder/peer-folder.ts';
 import { type CommandError, EXIT_FAILED } from '../command-error.ts';
 import { DEFAULT_GROUP, formatGroup, type TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';

@@ -1,6 +1,6 @@
 import { isAbsolute, resolve } from 'node:path';
 import type { Option } from '@commander-js/extra-typings';
-import { isDigestPath } from '../../peer/control/digest-text.ts';
+import { isDigestPath } from '../../sharing/items/get/digest-text.ts';
 import { badConfig, type ConfigurationFile, misreadValue } from './configuration-file.ts';
 import { expandHome, takesPath } from './home-paths.ts';
 

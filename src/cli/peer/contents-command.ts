@@ -1,5 +1,5 @@
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
-import { defaultPeerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
+import { defaultPeerFolder, trackerMemory } from '../../sharing/base/data-folder/peer-folder.ts';
 import { CommandError } from '../command-error.ts';
 import { positiveCount } from '../options/option-values.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
@@ -63,7 +63,7 @@ export function contentsCommand() {
 
 /** Asks the machines of this network, and finds the tracker if there is one. @throws {CommandError} MDNS_BLOCKED, or as `trackerToAsk` */
 async function survey(options: TrackerClientOptions) {
-  const [{ surveyNetwork }, choice] = [await import('../../peer/control/survey-network.ts'), clusterChoice(options)];
+  const [{ surveyNetwork }, choice] = [await import('../../sharing/items/survey-network.ts'), clusterChoice(options)];
   const memory = await trackerMemory(defaultPeerFolder(), options.group);
   const { tracker, warnings, blocked, ...nearby } = await surveyNetwork({ ...choice, memory });
   for (const warning of warnings) printError(`swarmkeeper: ${warning}`);

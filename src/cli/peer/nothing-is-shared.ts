@@ -1,6 +1,6 @@
-import { hasFailed } from '../../peer/control/completion.ts';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import type { ContentStatus } from '../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../sharing/base/peer-control.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
+import { hasFailed } from '../../sharing/items/status/completion.ts';
 import { CommandError } from '../command-error.ts';
 import type { SendToMachines } from './send/send-to-machines.ts';
 

@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import { chosenSources } from '../../net/source-addresses.ts';
-import { DEFAULT_LINK_PORT } from '../../peer/control/limits.ts';
-import type { OpenPeerOptions } from '../../peer/control/open-peer.ts';
-import { machineFolder, optionsFolder, peerFolder } from '../../peer/control/peer-folder.ts';
-import { savedNames } from '../../peer/control/saved-settings.ts';
-import { TRANSPORT_MODES } from '../../peer/control/transport-modes.ts';
+import { machineFolder, optionsFolder, peerFolder } from '../../sharing/base/data-folder/peer-folder.ts';
+import { savedNames } from '../../sharing/base/data-folder/saved-settings.ts';
+import { DEFAULT_LINK_PORT } from '../../sharing/base/limits.ts';
+import type { OpenPeerOptions } from '../../sharing/items/open-peer.ts';
+import { TRANSPORT_MODES } from '../../sharing/items/transport-modes.ts';
 import {
   kibPerSecond,
   LOG_LEVELS,

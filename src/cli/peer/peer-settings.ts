@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import type { CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { fingerprintOf } from '../../peer/control/saved-settings.ts';
+import { fingerprintOf } from '../../sharing/base/data-folder/saved-settings.ts';
 import { takesPath } from '../options/home-paths.ts';
 import { peerRunningCommand } from './peer-options.ts';
 

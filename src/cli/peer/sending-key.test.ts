@@ -3,8 +3,8 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../cluster/transport/member-key.ts';
-import { savedKeyFile, saveKey } from '../../peer/control/saved-settings.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { savedKeyFile, saveKey } from '../../sharing/base/data-folder/saved-settings.ts';
 import { sendingKey } from './sending-key.ts';
 
 test('an option comes before the variable, and that before the saved key, which only its user can read', async (t) => {

@@ -3,7 +3,7 @@
 
 import { Option } from '@commander-js/extra-typings';
 import { KEY_VARIABLE, type MemberKey } from '../../cluster/transport/member-key.ts';
-import { savedKey } from '../../peer/control/saved-settings.ts';
+import { savedKey } from '../../sharing/base/data-folder/saved-settings.ts';
 import { isTyped } from '../options/configuration.ts';
 import { watchedTerminal } from '../terminal/output.ts';
 import { dataOfPeer, type WhichPeer } from './running/peer-data.ts';

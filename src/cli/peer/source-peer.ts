@@ -4,7 +4,7 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../api/peer/client/connected-peer.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { allOrReport, tellFailure } from './all-or-report.ts';
 import { peerSettings } from './peer-settings.ts';

@@ -1,6 +1,6 @@
-import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import { openPeer } from '../../peer/control/open-peer.ts';
-import { reserveMachineFolder } from '../../peer/control/peer-folder.ts';
+import { reserveMachineFolder } from '../../sharing/base/data-folder/peer-folder.ts';
+import type { LocalPeer } from '../../sharing/items/local-peer.ts';
+import { openPeer } from '../../sharing/items/open-peer.ts';
 import { openLog } from '../terminal/log.ts';
 import { returnFreedMemory } from './freed-memory.ts';
 import { type PeerCommandOptions, type PeerPurpose, peerOptionsOf } from './peer-options.ts';

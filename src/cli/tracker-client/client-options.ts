@@ -1,5 +1,5 @@
 import { Command, Option } from '@commander-js/extra-typings';
-import { defaultPeerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
+import { defaultPeerFolder, trackerMemory } from '../../sharing/base/data-folder/peer-folder.ts';
 import type { CommandName } from '../command-names.ts';
 import {
   apiAddress,

@@ -1,4 +1,4 @@
-import { type ClusterLookup, locateTracker } from '../../peer/control/locate-tracker.ts';
+import { type ClusterLookup, locateTracker } from '../../sharing/items/locate-tracker.ts';
 import { CommandError } from '../command-error.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import { printError } from '../terminal/output.ts';

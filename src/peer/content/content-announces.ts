@@ -1,10 +1,11 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import type { PathKeys } from '../../sharing/versions/signing/path-keys.ts';
 import type { AnnouncedContent, AnnouncingStatus } from '../discovery/announcement.ts';
 import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
 import type { PresentNetworks } from '../discovery/network/present-networks.ts';
 import { refusalOf } from '../discovery/trackers/tracker-error.ts';
-import type { Place } from '../disk/work-folders/place.ts';
+import type { Place } from '../disk/place.ts';
 import type { Candidates, KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { Download } from '../swarm/download.ts';
 import type { Problem } from '../swarm/download-status.ts';
@@ -12,7 +13,6 @@ import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import type { PeerContentOptions } from './content-options.ts';
 import type { ContentState } from './content-state.ts';
 import { GivenNeighbours, type Supply } from './given-neighbours.ts';
-import type { PathKeys } from './signing/path-keys.ts';
 
 /** With fewer connections, a long download may be missing a faster source. */
 const ENOUGH_SESSIONS = 3;

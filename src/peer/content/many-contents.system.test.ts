@@ -7,7 +7,7 @@ import { testNetwork } from '../../../test/harness/test-network.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
-import { Peer } from '../control/peer.ts';
+import { Peer } from '../../sharing/items/peer.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { Candidates } from '../swarm/connecting/candidates.ts';
 import { PeerContent } from './peer-content.ts';

@@ -12,11 +12,12 @@ import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
 import { isOnLink } from '../../net/nearby.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { fallbackPublicationOf, publicationOf } from '../../sharing/versions/signing/publications.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
 import type { Audience } from '../discovery/network/audience.ts';
-import type { Place } from '../disk/work-folders/place.ts';
+import type { Place } from '../disk/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { CHANGES, type Storage } from '../store/storage.ts';
 import type { StoreError } from '../store/storage-messages.ts';
@@ -34,7 +35,6 @@ import type { AddOptions, AskedOffering, PeerContentOptions, PreviewMode, StartM
 import { type ContentState, isStopped, type OpenFile, openFileOf, problemOf, shownState } from './content-state.ts';
 import { isHeldByUpdate, stopOf } from './next-state.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
-import { fallbackPublicationOf, publicationOf } from './signing/publications.ts';
 import { type ContentStall, StallWatch } from './stall.ts';
 
 export type { AddOptions, ContentState, PeerContentOptions, PeerSources, StartMode };

@@ -1,14 +1,14 @@
 import { isLoopback } from '../../net/address.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { mdnsMeeting } from '../../sharing/machines/meetings/mdns-meeting.ts';
+import type { Meeting } from '../../sharing/machines/meetings/meeting.ts';
+import { trackerMeeting } from '../../sharing/machines/meetings/tracker-meeting.ts';
 import type { PeerTransport } from '../base/transport/peer-transport.ts';
 import type { LinkEvent } from './cluster/cluster-link.ts';
 import type { ClusterLookup } from './cluster/cluster-sockets.ts';
 import { Directory, type LateNamesake } from './directory.ts';
 import type { Blockage } from './local/blockage.ts';
 import { Neighbourhood } from './local/neighbourhood.ts';
-import { mdnsMeeting } from './machines/mdns-meeting.ts';
-import type { Meeting } from './machines/meeting.ts';
-import { trackerMeeting } from './machines/tracker-meeting.ts';
 import type { MachineNetwork } from './network/machine-network.ts';
 import { type MdnsBlocked, Network } from './network/network.ts';
 import { PresentNetworks } from './network/present-networks.ts';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { compareNames } from '../../runtime/text/name-order.ts';
 import { isDeletedName } from './deleted-names.ts';
+import type { Place } from './place.ts';
 import { isOwnName } from './tree/own-names.ts';
-import type { Place } from './work-folders/place.ts';
 
 /** A page repeats the search every few seconds. */
 const MAX_FOLDERS = 200;

@@ -38,9 +38,9 @@ import {
 import { hasOnlyFiles } from './has-only-files.ts';
 import { type PunchHole, writeParts } from './holes.ts';
 import { openNew, type Preallocate, SAFE_FLAGS, setLength, writeNew } from './new-file.ts';
+import { requireClosed } from './open-files.ts';
 import { RealFolders } from './real-folders.ts';
 import { type RenameCall, renameIfFree } from './rename-file.ts';
-import { requireClosed } from './switch/open-files.ts';
 import { orNothing } from './system-errors.ts';
 
 /** Files kept open at the same time. The least recently used one is closed first. */

@@ -1,7 +1,7 @@
 import { type BigIntStats, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { look } from './real-tree.ts';
 import { orNothing } from './system-errors.ts';
-import { look } from './work-folders/entries.ts';
 
 /** Anything on the disk that is no folder. */
 export interface FileOnDisk {

@@ -5,7 +5,7 @@ import { type BigIntStats, constants } from 'node:fs';
 import { lstat, open, realpath } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { CodedError, codeOf } from '../../runtime/coded-error.ts';
-import { hiddenName, type Place } from './work-folders/place.ts';
+import { hiddenName, type Place } from './place.ts';
 
 const STEP_BYTES = 256 * 1024;
 const ABSENT = new Set<unknown>(['ENOENT', 'ENOTDIR', 'ELOOP']);

@@ -7,11 +7,12 @@ import { inSlices, type Steps } from '../../runtime/steps.ts';
 import { machineOf } from '../../runtime/threads/machine.ts';
 import type { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { moving } from '../../runtime/threads/thread-messages.ts';
+import type { HandOver } from '../../sharing/update/stage/hand-over.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
+import type { Place } from '../disk/place.ts';
 import { stateIn } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import type { Place } from '../disk/work-folders/place.ts';
 import type { ContentCalls } from './content-calls.ts';
 import { infoSavedAs, passInfo } from './content-info.ts';
 import { IdleFiles } from './idle-files.ts';
@@ -21,7 +22,6 @@ import { PieceHashing } from './pool/piece-hashing.ts';
 import { expectWork } from './pool/thread-pool.ts';
 import { Reading } from './reading/reading.ts';
 import { adjacentBuffers } from './shared-buffers.ts';
-import type { HandOver } from './stage/hand-over.ts';
 import {
   type ArrivedPiece,
   type ChunkToWrite,

@@ -5,10 +5,10 @@ import type { Bitfield } from '../base/bitfield.ts';
 import type { SentBytes } from '../base/zeros.ts';
 import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FileCopies } from '../disk/file-layer.ts';
+import type { Place } from '../disk/place.ts';
 import type { StateChanges, StateTable } from '../disk/state-table.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import type { Place } from '../disk/work-folders/place.ts';
 import type { PassedInfo } from './content-info.ts';
 import type { ChunkPage, Content } from './database.ts';
 import type { EarlierQuery } from './earlier-blob.ts';
@@ -16,7 +16,7 @@ import type { StoredVersion } from './earlier-version.ts';
 import type { EntryCalls } from './entry-table.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
 import type { SealRange } from './reading/seals.ts';
-import type { LiveRecord, NewRecord, PlacedRecord } from './stage/records.ts';
+import type { LiveRecord, NewRecord, PlacedRecord } from './versions/records.ts';
 
 // What the threads that write and read offer to the network thread. Data is in shared memory, so it is never copied.
 

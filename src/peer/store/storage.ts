@@ -2,9 +2,10 @@ import { Scope } from '../../runtime/scope.ts';
 import { machineOf } from '../../runtime/threads/machine.ts';
 import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../runtime/threads/worker-url.ts';
+import { Stage, type StageOptions } from '../../sharing/update/stage/stage.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
-import type { Place } from '../disk/work-folders/place.ts';
+import type { Place } from '../disk/place.ts';
 import type { ContentCalls } from './content-calls.ts';
 import type { ChunkPage, Content } from './database.ts';
 import type { EarlierQuery } from './earlier-blob.ts';
@@ -12,8 +13,6 @@ import type { StoredVersion } from './earlier-version.ts';
 import type { EntryCalls } from './entry-table.ts';
 import { PlacedContents, type StorageListener } from './placed-contents.ts';
 import { lease, poolOf, withLease } from './pool/thread-pool.ts';
-import type { LiveRecord, PlacedRecord } from './stage/records.ts';
-import { Stage, type StageOptions } from './stage/stage.ts';
 import type { FileConditions, FileSurvey, PlannedRemoval, Removal, UserModified } from './storage-messages.ts';
 import {
   type ArrivedPiece,
@@ -26,6 +25,7 @@ import {
   type WritingCalls,
   type WritingThreadOptions,
 } from './storage-messages.ts';
+import type { LiveRecord, PlacedRecord } from './versions/records.ts';
 
 export { CHANGES, LARGE_CONTENT_BYTES, type StorageListener } from './placed-contents.ts';
 

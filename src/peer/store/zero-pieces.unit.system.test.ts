@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { loadNative } from '../../net/platform.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { TestPlace } from '../../sharing/update/stage/testing/test-place.ts';
 import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
 import { areKnownZeros, knownZeros } from '../base/zeros.ts';
@@ -11,7 +12,6 @@ import { peer } from '../content/testing/test-managers.ts';
 import { ChunkRows } from './chunk-rows.ts';
 import { PeerDatabase } from './database.ts';
 import { MIB, noise, publish } from './reuse/testing/test-versions.ts';
-import { TestPlace } from './stage/testing/test-place.ts';
 import { Storage } from './storage.ts';
 import { PIECE, TestCopy } from './testing/test-copy.ts';
 

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { describe, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { FollowingStatus } from '../../../src/peer/control/peer-control.ts';
+import type { FollowingStatus } from '../../../src/sharing/base/peer-control.ts';
 import { change, readTree } from './trees.ts';
 import { eventsOf, run, UserStage, userStageMissing } from './user-stage.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { TestSite } from '../../../src/peer/urls/testing/test-site.ts';
+import { TestSite } from '../../../src/sharing/urls/testing/test-site.ts';
 import { UserStage, userStageMissing } from './user-stage.ts';
 
 test('an ordinary user gets a URL only into a folder that is writable', { skip: userStageMissing }, async (t) => {

@@ -4,9 +4,9 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmdirSync, rmSync } from 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
-import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
-import { Room } from '../../../src/peer/control/testing/room.ts';
 import { waitFor } from '../../../src/runtime/testing/wait-for.ts';
+import type { LocalPeer } from '../../../src/sharing/items/local-peer.ts';
+import { Room } from '../../../src/sharing/items/testing/room.ts';
 import { enterPrivateNetwork } from '../../clients/private-network.ts';
 import { NOBODY, otherUserMissing } from '../../harness/other-user.ts';
 import { RunningProcess } from '../../harness/running-process.ts';

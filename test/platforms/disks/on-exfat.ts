@@ -15,11 +15,11 @@ import {
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { PATH_KEY_BYTES } from '../../../src/bittorrent/publication.ts';
-import { PATH_KEYS_FILE, PathKeys } from '../../../src/peer/content/signing/path-keys.ts';
 import { listEntries, makeEntries } from '../../../src/peer/disk/tree/testing/disk-tree.ts';
-import { entriesOf, readEntries, writeEntries } from '../../../src/peer/store/stage/testing/random-trees.ts';
 import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
 import { Scope } from '../../../src/runtime/scope.ts';
+import { entriesOf, readEntries, writeEntries } from '../../../src/sharing/update/stage/testing/random-trees.ts';
+import { PATH_KEYS_FILE, PathKeys } from '../../../src/sharing/versions/signing/path-keys.ts';
 import { doneOf, incompleteOf, Stage } from '../../peer/stage.ts';
 import { programOf, releasesFrom } from '../../upgrades/releases.ts';
 import { BIG_BYTES, getPart, getRest, runWith, seedingOf, writeFolder } from '../share-get-resume.ts';

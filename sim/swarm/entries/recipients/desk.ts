@@ -1,6 +1,6 @@
 // The sender's commands and clicks. Each goes into the ledger before the peer gets it.
 
-import type { SendRequest } from '../../../../src/peer/control/previews/previews.ts';
+import type { SendRequest } from '../../../../src/sharing/items/share/previews/previews.ts';
 import { eventually, PATIENCE_MS } from '../../scenario/checks.ts';
 import { entryAt } from '../../scenario/entry-check.ts';
 import type { User } from '../../scenario/user.ts';

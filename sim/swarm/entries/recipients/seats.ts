@@ -1,6 +1,6 @@
 // The receiving machines: which are on, where they are, and which of them a target means.
 
-import { roomOf } from '../../../../src/peer/control/deliveries/room.ts';
+import { roomOf } from '../../../../src/sharing/classroom/room.ts';
 import { DATA } from '../../peer-process.ts';
 import type { Room } from '../../scenario/room.ts';
 import type { User } from '../../scenario/user.ts';

@@ -1,7 +1,7 @@
 // Brings the questions of a running peer to the `confirm` function of a program.
 
-import type { Confirm } from '../../../peer/control/peer-control.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import type { Confirm } from '../../../sharing/base/peer-control.ts';
 import type { CodesView } from '../code-schemas.ts';
 
 const LOOK_MS = 200;

@@ -4,13 +4,10 @@ import { createReadStream, existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { proxyVariablesOf } from '../../../net/http/proxy.ts';
-import type { NameRequest } from '../../../peer/control/awaited-names.ts';
-import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
-import { ContentEvents } from '../../../peer/control/content-events.ts';
-import { delivery } from '../../../peer/control/deliveries/delivery-wait.ts';
-import { needsKeyError } from '../../../peer/control/deliveries/needs-key.ts';
-import { isDigestPath } from '../../../peer/control/digest-text.ts';
-import type { LocalGetOptions } from '../../../peer/control/local-peer.ts';
+import { Backoff } from '../../../runtime/backoff.ts';
+import { codeOf } from '../../../runtime/coded-error.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import type {
   Confirm,
   ContentHandle,
@@ -30,14 +27,17 @@ import type {
   SentContent,
   SharedContent,
   ShareOptions,
-} from '../../../peer/control/peer-control.ts';
-import { closedError, PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
-import type { StallAfter } from '../../../peer/control/progress-timeout.ts';
-import { isTorrentPath, isWebUrl } from '../../../peer/control/torrent-path.ts';
-import { Backoff } from '../../../runtime/backoff.ts';
-import { codeOf } from '../../../runtime/coded-error.ts';
-import { Emitter } from '../../../runtime/emitter.ts';
-import { Scope } from '../../../runtime/scope.ts';
+} from '../../../sharing/base/peer-control.ts';
+import { closedError, PeerError, unknownContent } from '../../../sharing/base/peer-error.ts';
+import type { StallAfter } from '../../../sharing/base/progress-timeout.ts';
+import type { NameRequest } from '../../../sharing/items/get/awaited-names.ts';
+import { isDigestPath } from '../../../sharing/items/get/digest-text.ts';
+import { isTorrentPath, isWebUrl } from '../../../sharing/items/get/torrent-path.ts';
+import type { LocalGetOptions } from '../../../sharing/items/local-peer.ts';
+import { contentHandle, sharedContent } from '../../../sharing/items/status/completion.ts';
+import { ContentEvents } from '../../../sharing/items/status/content-events.ts';
+import { delivery } from '../../../sharing/send/deliveries/delivery-wait.ts';
+import { needsKeyError } from '../../../sharing/send/deliveries/needs-key.ts';
 import type { CodesView } from '../code-schemas.ts';
 import { HandInsSchema, type HandInsView } from '../delivery-schemas.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';

@@ -1,6 +1,6 @@
-import { PeerError } from '../../../peer/control/peer-error.ts';
-import { lastingFolder, peerFolder } from '../../../peer/control/peer-folder.ts';
 import { programVersion } from '../../../runtime/program-version.ts';
+import { lastingFolder, peerFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
+import { PeerError } from '../../../sharing/base/peer-error.ts';
 import type { ConnectedPeer } from './connected-peer.ts';
 import { type PeerNote, readNote } from './peer-note.ts';
 

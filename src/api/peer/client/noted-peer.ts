@@ -1,4 +1,4 @@
-import { PeerError } from '../../../peer/control/peer-error.ts';
+import { PeerError } from '../../../sharing/base/peer-error.ts';
 import { NOT_LOADED } from '../../lazy-app.ts';
 import { PeerIdentitySchema } from '../peer-schemas.ts';
 import { ConnectedPeer } from './connected-peer.ts';

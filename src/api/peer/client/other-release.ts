@@ -1,9 +1,9 @@
 // An upgrade replaces the commands, but not the peer that runs. Commands and the library talk only to their own release.
 
 import { readFileSync } from 'node:fs';
-import { PeerError } from '../../../peer/control/peer-error.ts';
 import { programVersion } from '../../../runtime/program-version.ts';
 import { shellCommand } from '../../../runtime/text/shell-command.ts';
+import { PeerError } from '../../../sharing/base/peer-error.ts';
 import type { PeerNote } from './peer-note.ts';
 import { launchdFile, SYSTEMD_UNIT, windowsTaskName } from './service-names.ts';
 

@@ -5,8 +5,8 @@ import { httpRequest, keepAliveAgent } from '../../../net/http/http-client.ts';
 import { HttpError } from '../../../net/http/http-error.ts';
 import { readBody } from '../../../net/http/reply-body.ts';
 import { EventTooLongError, readEvents, type ServerSentEvent } from '../../../net/http/server-sent-events.ts';
-import { closedError, PeerError } from '../../../peer/control/peer-error.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
+import { closedError, PeerError } from '../../../sharing/base/peer-error.ts';
 import { ErrorSchema } from '../../schemas.ts';
 
 /** Longer than the peer lets a request be silent, so this only ends the wait for a peer that hangs. */

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import type { ServedContent, ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
 import { formatBytes } from '../../../runtime/text/format-bytes.ts';
 import { visibleText } from '../../../runtime/text/visible-text.ts';
+import type { ServedContent, ServedDetails, ServedFile } from '../../../sharing/items/files/served-content.ts';
 import { formatLinkPath } from './link-path.ts';
 import { MAX_ZIPPED_FILES, TOO_MANY_FOR_ZIP, zipEntries } from './zip-stream.ts';
 

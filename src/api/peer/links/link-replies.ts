@@ -1,7 +1,7 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { authority, unmapped, withoutZone } from '../../../net/address.ts';
-import type { ServedContent, ServedFile } from '../../../peer/control/served-content.ts';
+import type { ServedContent, ServedFile } from '../../../sharing/items/files/served-content.ts';
 import { parseRange } from '../byte-range.ts';
 import { fileHeaders } from '../file-headers.ts';
 import { linkPage, PAGE_HEADERS } from './link-page.ts';

@@ -4,7 +4,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { sourceNetwork } from '../../../net/source-network.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
-import type { ServedContent } from '../../../peer/control/served-content.ts';
+import type { ServedContent } from '../../../sharing/items/files/served-content.ts';
 import { parseLinkPath } from './link-path.ts';
 import { reply, sendText } from './link-replies.ts';
 

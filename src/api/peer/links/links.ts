@@ -1,12 +1,12 @@
 import { authority, isLoopback, isWildcard } from '../../../net/address.ts';
 import { lanAddresses } from '../../../net/lan-addresses.ts';
-import { DEFAULT_LINK_PORT } from '../../../peer/control/limits.ts';
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import { PeerError } from '../../../peer/control/peer-error.ts';
-import type { ServedContent } from '../../../peer/control/served-content.ts';
 import { systemReason } from '../../../runtime/files/file-problem.ts';
 import { Queue } from '../../../runtime/queue.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { DEFAULT_LINK_PORT } from '../../../sharing/base/limits.ts';
+import { PeerError } from '../../../sharing/base/peer-error.ts';
+import type { ServedContent } from '../../../sharing/items/files/served-content.ts';
+import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
 import { formatLinkPath, newToken } from './link-path.ts';
 import type { LinkView } from './link-schemas.ts';
 import type { LinkServer } from './link-server.ts';

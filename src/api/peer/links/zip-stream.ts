@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import type { ServedContent, ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
 import { inSlices, type Steps } from '../../../runtime/steps.ts';
+import type { ServedContent, ServedDetails, ServedFile } from '../../../sharing/items/files/served-content.ts';
 import {
   descriptor,
   directoryRecord,

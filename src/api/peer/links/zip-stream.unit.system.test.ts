@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { crc32, inflateRawSync } from 'node:zlib';
 import * as fc from 'fast-check';
-import type { ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
+import type { ServedDetails, ServedFile } from '../../../sharing/items/files/served-content.ts';
 import { filesOf } from './testing/made-up-files.ts';
 import { zipStream } from './zip-stream.ts';
 

@@ -3,12 +3,12 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { listenTo, type ServerSentEvent } from '../../../../test/harness/server-sent-events.ts';
-import { LocalPeer } from '../../../peer/control/local-peer.ts';
-import { Peer, type PeerOptions } from '../../../peer/control/peer.ts';
-import type { ServiceOptions } from '../../../peer/control/service/peer-service.ts';
 import { inProcessScope } from '../../../peer/store/testing/in-process-machine.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { LocalPeer } from '../../../sharing/items/local-peer.ts';
+import { Peer, type PeerOptions } from '../../../sharing/items/peer.ts';
+import type { ServiceOptions } from '../../../sharing/items/service/peer-service.ts';
 import { type PeerApi, type PeerApiOptions, startPeerApi } from '../peer-server.ts';
 
 /**

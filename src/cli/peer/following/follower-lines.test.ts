@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
+import type { FollowerStatus } from '../../../sharing/base/peer-control.ts';
 import { textWidth } from '../../terminal/text-width.ts';
 import { followerLines } from './follower-lines.ts';
 

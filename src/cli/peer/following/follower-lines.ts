@@ -1,7 +1,7 @@
 // The table of `share --watch`: the followers, and the machines that were asked to follow and do not.
 
-import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import type { FollowerStatus } from '../../../sharing/base/peer-control.ts';
 import { type Column, shortTableLines, tableRoom } from '../../terminal/table.ts';
 import { cutTo, textWidth } from '../../terminal/text-width.ts';
 

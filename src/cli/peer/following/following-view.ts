@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathOf } from '../../../peer/control/completion.ts';
-import { stateInWords } from '../../../peer/control/deliveries/delivery-summary.ts';
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { ContentHandle, ContentStatus, FollowerStatus } from '../../../peer/control/peer-control.ts';
-import { timedOut } from '../../../peer/control/peer-error.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
+import type { ContentHandle, ContentStatus, FollowerStatus } from '../../../sharing/base/peer-control.ts';
+import { timedOut } from '../../../sharing/base/peer-error.ts';
+import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
+import { pathOf } from '../../../sharing/items/status/completion.ts';
+import { stateInWords } from '../../../sharing/send/deliveries/delivery-summary.ts';
 import { watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { followerLines } from './follower-lines.ts';

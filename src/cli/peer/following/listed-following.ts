@@ -1,8 +1,8 @@
 // What `list` says about watched and followed paths.
 
-import { endsTheWait, hasFailed, pathOf } from '../../../peer/control/completion.ts';
-import { firstPaths, groupLeftOut, isMissing } from '../../../peer/control/left-out.ts';
-import type { ContentStatus, LeftOut, PeerControl } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus, LeftOut, PeerControl } from '../../../sharing/base/peer-control.ts';
+import { firstPaths, groupLeftOut, isMissing } from '../../../sharing/items/share/left-out.ts';
+import { endsTheWait, hasFailed, pathOf } from '../../../sharing/items/status/completion.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { followerCount } from './follower-lines.ts';

@@ -1,4 +1,4 @@
-import { isWebUrl } from '../../../peer/control/torrent-path.ts';
+import { isWebUrl } from '../../../sharing/items/get/torrent-path.ts';
 import { printError } from '../../terminal/output.ts';
 import type { GetOptions as TypedOptions } from './get-options.ts';
 import type { UrlOptions } from './url-options.ts';
@@ -26,7 +26,7 @@ export async function optionsForEach(
   if (list === undefined || wanted.length === 1) return () => options;
   // Only the background peer knows from which address its requests must leave.
   if (options.background && isWebUrl(list)) return () => options;
-  const { listedDigests } = await import('../../../peer/control/listed-digests.ts');
+  const { listedDigests } = await import('../../../sharing/items/get/listed-digests.ts');
   const onWarning = (message: string) => printError(`swarmkeeper: ${message}`);
   const digestOf = await listedDigests(list, wanted, { headers, timeoutMs, onWarning, host, interfaces });
   return (url) => ({ ...options, sha256: digestOf(url) });

@@ -3,6 +3,10 @@
 
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
+import { Scope } from '../../../runtime/scope.ts';
+import type { CompleteContent, ContentHandle, ContentStatus } from '../../../sharing/base/peer-control.ts';
+import { PausedError } from '../../../sharing/base/peer-error.ts';
+import { isWebUrl, withoutSecrets } from '../../../sharing/items/get/torrent-path.ts';
 import {
   awaitedId,
   hasBegun,
@@ -10,12 +14,8 @@ import {
   isFromPublisher,
   isUnshared,
   pathOf,
-} from '../../../peer/control/completion.ts';
-import { arrivalOf, requireWhole } from '../../../peer/control/incomplete-copy.ts';
-import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
-import { PausedError } from '../../../peer/control/peer-error.ts';
-import { isWebUrl, withoutSecrets } from '../../../peer/control/torrent-path.ts';
-import { Scope } from '../../../runtime/scope.ts';
+} from '../../../sharing/items/status/completion.ts';
+import { arrivalOf, requireWhole } from '../../../sharing/items/status/incomplete-copy.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { peerSettings } from '../peer-settings.ts';
 import { stillPaused } from '../running/still-paused.ts';

@@ -1,13 +1,13 @@
 import { createReadStream, createWriteStream, fstatSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import type { Writable } from 'node:stream';
-import { arrivalOf } from '../../../peer/control/incomplete-copy.ts';
-import type { LocalContent } from '../../../peer/control/local-content.ts';
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { GetOptions } from '../../../peer/control/peer-control.ts';
-import { PausedError } from '../../../peer/control/peer-error.ts';
 import { systemReason } from '../../../runtime/files/file-problem.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
+import type { GetOptions } from '../../../sharing/base/peer-control.ts';
+import { PausedError } from '../../../sharing/base/peer-error.ts';
+import type { LocalContent } from '../../../sharing/items/local-content.ts';
+import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
+import { arrivalOf } from '../../../sharing/items/status/incomplete-copy.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import type { PeerCommandOptions } from '../peer-options.ts';

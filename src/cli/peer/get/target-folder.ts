@@ -1,6 +1,6 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import { isWebUrl, withoutSecrets } from '../../../peer/control/torrent-path.ts';
+import { isWebUrl, withoutSecrets } from '../../../sharing/items/get/torrent-path.ts';
 import { CommandError } from '../../command-error.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
 import { printError } from '../../terminal/output.ts';

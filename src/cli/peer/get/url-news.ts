@@ -1,7 +1,7 @@
 // What `get` says about a file from a URL, besides its progress.
 
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { CompleteContent, ContentStatus } from '../../../sharing/base/peer-control.ts';
+import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import type { UrlOptions } from './url-options.ts';

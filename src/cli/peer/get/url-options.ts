@@ -1,11 +1,11 @@
 import { basename } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { isDigestPath, typedDigest } from '../../../peer/control/digest-text.ts';
-import type { GetOptions as PeerGetOptions } from '../../../peer/control/peer-control.ts';
-import { isWebUrl } from '../../../peer/control/torrent-path.ts';
 import { fileProblem } from '../../../runtime/files/file-problem.ts';
 import { readUserText } from '../../../runtime/files/user-text.ts';
 import { LINE_END } from '../../../runtime/text/lines.ts';
+import type { GetOptions as PeerGetOptions } from '../../../sharing/base/peer-control.ts';
+import { isDigestPath, typedDigest } from '../../../sharing/items/get/digest-text.ts';
+import { isWebUrl } from '../../../sharing/items/get/torrent-path.ts';
 import { CommandError } from '../../command-error.ts';
 import { expandHome } from '../../options/home-paths.ts';
 import type { GetOptions } from './get-options.ts';

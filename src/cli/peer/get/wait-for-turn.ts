@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { timedOut } from '../../../peer/control/peer-error.ts';
-import { lockDownload } from '../../../peer/control/peer-folder.ts';
-import { withoutSecrets } from '../../../peer/control/torrent-path.ts';
+import { lockDownload } from '../../../sharing/base/data-folder/peer-folder.ts';
+import { timedOut } from '../../../sharing/base/peer-error.ts';
+import { withoutSecrets } from '../../../sharing/items/get/torrent-path.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import type { GetOptions } from './get-options.ts';
 

@@ -3,7 +3,10 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
-import { endsTheWait, hasFailed, isGone, pathOf } from '../../../peer/control/completion.ts';
+import { machineFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
+import { runningCommands } from '../../../sharing/base/data-folder/running-commands.ts';
+import type { ContentStatus, PeerControl } from '../../../sharing/base/peer-control.ts';
+import { endsTheWait, hasFailed, isGone, pathOf } from '../../../sharing/items/status/completion.ts';
 import {
   entriesNamed,
   isAway,
@@ -11,10 +14,7 @@ import {
   type ListedEntry,
   onlyContent,
   presentVersions,
-} from '../../../peer/control/listed-entries.ts';
-import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
-import { machineFolder } from '../../../peer/control/peer-folder.ts';
-import { runningCommands } from '../../../peer/control/running-commands.ts';
+} from '../../../sharing/items/status/listed-entries.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';

@@ -1,10 +1,10 @@
 // A command that changes entries never guesses. If a text names none or several, the error helps the user to choose.
 
 import { basename } from 'node:path';
-import { pathOf } from '../../../peer/control/completion.ts';
-import { entriesNamed, type ListedEntry, onlyContent } from '../../../peer/control/listed-entries.ts';
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
+import { pathOf } from '../../../sharing/items/status/completion.ts';
+import { entriesNamed, type ListedEntry, onlyContent } from '../../../sharing/items/status/listed-entries.ts';
 import { CommandError } from '../../command-error.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { shortSha1 } from '../short-sha1.ts';

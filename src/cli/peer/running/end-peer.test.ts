@@ -5,9 +5,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { TestPeerApi } from '../../../api/peer/testing/test-peer-api.ts';
-import { lastingFolder } from '../../../peer/control/peer-folder.ts';
 import { lockFolder } from '../../../peer/disk/folder-lock.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { lastingFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
 import { endPeer, peerToEnd } from './end-peer.ts';
 
 /** Runs code in a process that stays alive, and leaves a note that names it as the peer. */

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findPeerNote } from '../../../api/peer/client/find-peer.ts';
 import { type PeerNote, readNote } from '../../../api/peer/client/peer-note.ts';
-import { lastingFolder } from '../../../peer/control/peer-folder.ts';
-import { holdsPeerFolder, isPeerFolderInUse } from '../../../peer/control/peer-holder.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
+import { lastingFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
+import { holdsPeerFolder, isPeerFolderInUse } from '../../../sharing/base/data-folder/peer-holder.ts';
 import { CommandError } from '../../command-error.ts';
 
 /** How long a peer may take to start, or to end. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MachinesView } from '../../../api/peer/peer-schemas.ts';
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { finishedContents } from './finished-contents.ts';
 
 const SENT = { version: { isOwn: true }, sentBy: 'me' };

@@ -1,7 +1,7 @@
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
-import { hasFailed, isGone } from '../../../peer/control/completion.ts';
-import { isIncomplete } from '../../../peer/control/left-out.ts';
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
+import { isIncomplete } from '../../../sharing/items/share/left-out.ts';
+import { hasFailed, isGone } from '../../../sharing/items/status/completion.ts';
 
 /**
  * Returns the complete downloads, and what was sent and has arrived everywhere. Sharing, watching and following never finish.

@@ -3,12 +3,12 @@
 import { join } from 'node:path';
 import { findPeer, requirePeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
-import { endsTheWait, hasFailed, isGone, pathOf, wantsNothing } from '../../../peer/control/completion.ts';
-import { isIncomplete, lacksInWords } from '../../../peer/control/left-out.ts';
-import { isAway, listedEntries, presentVersions, withCopies } from '../../../peer/control/listed-entries.ts';
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
-import { machineFolder } from '../../../peer/control/peer-folder.ts';
-import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
+import { machineFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
+import { type RunningCommand, runningCommands } from '../../../sharing/base/data-folder/running-commands.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
+import { isIncomplete, lacksInWords } from '../../../sharing/items/share/left-out.ts';
+import { endsTheWait, hasFailed, isGone, pathOf, wantsNothing } from '../../../sharing/items/status/completion.ts';
+import { isAway, listedEntries, presentVersions, withCopies } from '../../../sharing/items/status/listed-entries.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines, tableRoom, unlessEmpty } from '../../terminal/table.ts';
 import { canBeCopied } from '../../terminal/text-width.ts';

@@ -1,7 +1,7 @@
 import { pagesAddress } from '../../../api/access/local-token.ts';
 import { findPeer, type RunningPeer } from '../../../api/peer/client/find-peer.ts';
 import type { PeerNote } from '../../../api/peer/client/peer-note.ts';
-import { shortFingerprint } from '../../../peer/control/saved-settings.ts';
+import { shortFingerprint } from '../../../sharing/base/data-folder/saved-settings.ts';
 import { KEY_FLAG } from '../peer-settings.ts';
 
 /** What commands say about the user's running peer. */

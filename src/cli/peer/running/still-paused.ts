@@ -1,4 +1,4 @@
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { CommandError } from '../../command-error.ts';
 import { itOrThem } from '../view/in-the-way-lines.ts';
 

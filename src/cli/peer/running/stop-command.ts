@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { Command } from '@commander-js/extra-typings';
 import { findPeer } from '../../../api/peer/client/find-peer.ts';
-import { pathOf } from '../../../peer/control/completion.ts';
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
-import { machineFolder } from '../../../peer/control/peer-folder.ts';
-import { runningCommands } from '../../../peer/control/running-commands.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { StorageError } from '../../../runtime/files/sqlite-file.ts';
+import { machineFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
+import { runningCommands } from '../../../sharing/base/data-folder/running-commands.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
+import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { CommandError } from '../../command-error.ts';
 import { managerOf } from '../../processes/service-managers/manager-of.ts';
 import type { ServiceManager } from '../../processes/service-managers/service-manager.ts';

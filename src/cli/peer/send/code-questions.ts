@@ -1,7 +1,7 @@
 import { createInterface, type Interface } from 'node:readline';
-import { HOW_TO_MAKE_A_KEY } from '../../../peer/control/deliveries/needs-key.ts';
-import type { CodeQuestion } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import type { CodeQuestion } from '../../../sharing/base/peer-control.ts';
+import { HOW_TO_MAKE_A_KEY } from '../../../sharing/send/deliveries/needs-key.ts';
 import { CommandError } from '../../command-error.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { questionLine } from './offer-lines.ts';

@@ -1,10 +1,10 @@
 // One path that a command delivers with its own peer. If changed files stop it, this delivers the next version, which
 // lacks them. The command's wait sees the same machines through all tries.
 
-import type { DeliveryTries, TryOptions } from '../../../peer/control/deliveries/delivery-tries.ts';
-import { hasAllBytes } from '../../../peer/control/deliveries/delivery-wait.ts';
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { MachineStatus } from '../../../peer/control/peer-control.ts';
+import type { MachineStatus } from '../../../sharing/base/peer-control.ts';
+import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
+import type { DeliveryTries, TryOptions } from '../../../sharing/send/deliveries/delivery-tries.ts';
+import { hasAllBytes } from '../../../sharing/send/deliveries/delivery-wait.ts';
 import type { SentContent } from './machine-lines.ts';
 
 export interface Retry {

@@ -1,11 +1,11 @@
 // What `list`, `stop` and `remove` say about deliveries, and about what other machines have handed in.
 
-import { pathOf } from '../../../peer/control/completion.ts';
-import type { HandInCount } from '../../../peer/control/deliveries/hand-in-counts.ts';
-import { isRemembered } from '../../../peer/control/deliveries/is-remembered.ts';
-import type { ContentStatus, DeliverySummary } from '../../../peer/control/peer-control.ts';
 import { localMinute } from '../../../runtime/text/local-time.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import type { ContentStatus, DeliverySummary } from '../../../sharing/base/peer-control.ts';
+import type { HandInCount } from '../../../sharing/classroom/hand-in-counts.ts';
+import { pathOf } from '../../../sharing/items/status/completion.ts';
+import { isRemembered } from '../../../sharing/send/deliveries/is-remembered.ts';
 import { shownPath } from '../../terminal/output.ts';
 
 export const FORGET_HINT = 'If a machine will not return, run `swarmkeeper machines --forget NAME`.';

@@ -7,7 +7,7 @@ import {
   savedKeyFile,
   saveKey,
   shortFingerprint,
-} from '../../../peer/control/saved-settings.ts';
+} from '../../../sharing/base/data-folder/saved-settings.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { dataOfPeer, stopCall } from '../running/peer-data.ts';
 import { describeRunningPeer } from '../running/peer-description.ts';

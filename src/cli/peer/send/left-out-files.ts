@@ -1,5 +1,5 @@
-import { firstPaths, groupLeftOut, isMissing } from '../../../peer/control/left-out.ts';
-import type { LeftOut } from '../../../peer/control/peer-control.ts';
+import type { LeftOut } from '../../../sharing/base/peer-control.ts';
+import { firstPaths, groupLeftOut, isMissing } from '../../../sharing/items/share/left-out.ts';
 import { CommandError } from '../../command-error.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
 import { shownPath } from '../../terminal/output.ts';

@@ -1,6 +1,6 @@
-import { remarksOn, stateInWords } from '../../../peer/control/deliveries/delivery-summary.ts';
-import type { MachineStatus, SharedContent } from '../../../peer/control/peer-control.ts';
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
+import type { MachineStatus, SharedContent } from '../../../sharing/base/peer-control.ts';
+import { remarksOn, stateInWords } from '../../../sharing/send/deliveries/delivery-summary.ts';
 import { type Column, formatBytes, shortTableLines } from '../../terminal/table.ts';
 import { formatSeconds } from '../view/transfer-lines.ts';
 import { replacedFiles } from './offer-lines.ts';

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from '@commander-js/extra-typings';
 import { familyOf } from '../../../net/address.ts';
-import { TARGET_PATTERN } from '../../../peer/control/limits.ts';
+import { TARGET_PATTERN } from '../../../sharing/base/limits.ts';
 
 /** Parses names, labels and IP addresses of machines, with commas between them, for a repeatable option. */
 export function machineTargets(value: string, previous: readonly string[] | undefined): string[] {

@@ -1,8 +1,8 @@
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
-import type { NearbyMachine } from '../../../peer/control/peer-control.ts';
-import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
+import { peerFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
+import type { NearbyMachine } from '../../../sharing/base/peer-control.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { type Column, tableLines } from '../../terminal/table.ts';
@@ -31,7 +31,7 @@ export function machinesCommand() {
       if (forget) return await forgetAll(data, forget, json);
       const key = await sendingKey(options);
       const cluster = { ...clusterChoice(options), instances: tracker && [tracker] };
-      const { openPeer } = await import('../../../peer/control/open-peer.ts');
+      const { openPeer } = await import('../../../sharing/items/open-peer.ts');
       const peer = await openPeer({ data, keeps: 'nothing', downloads: '.', cluster, host, key });
       let blocked: string | undefined;
       peer.onNotice((notice) => {
@@ -66,7 +66,7 @@ function acceptance({ key, accepts, needsUpgrade }: NearbyMachine): string {
 
 /** @throws {CommandError} NOT_FOUND */
 async function forgetAll(data: string, targets: readonly string[], json: boolean): Promise<void> {
-  const { forgetMachines, rememberedNames } = await import('../../../peer/control/deliveries/remembered-machines.ts');
+  const { forgetMachines, rememberedNames } = await import('../../../sharing/send/deliveries/remembered-machines.ts');
   const unknown: string[] = [];
   for (const target of targets) {
     const names = forgetMachines(data, target);

@@ -1,8 +1,8 @@
 // What the users of both machines read about an offer. The code always comes first, before anything that a stranger has chosen.
 
-import type { CodeQuestion } from '../../../peer/control/peer-control.ts';
-import type { IncomingCode, UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import type { CodeQuestion } from '../../../sharing/base/peer-control.ts';
+import type { IncomingCode, UndecidedOffer } from '../../../sharing/items/service/peer-service.ts';
 import { formatBytes } from '../../terminal/table.ts';
 
 export const FOLLOW_WARNING =

@@ -3,11 +3,11 @@
 import { basename, resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { readMemberKey } from '../../../cluster/transport/read-member-key.ts';
-import { DeliveryTries, type TryOptions } from '../../../peer/control/deliveries/delivery-tries.ts';
-import { HOW_TO_MAKE_A_KEY } from '../../../peer/control/deliveries/needs-key.ts';
-import { Confirmations } from '../../../peer/control/deliveries/open-questions.ts';
-import type { LocalSendOptions } from '../../../peer/control/local-peer.ts';
-import type { SentContent } from '../../../peer/control/peer-control.ts';
+import type { SentContent } from '../../../sharing/base/peer-control.ts';
+import type { LocalSendOptions } from '../../../sharing/items/local-peer.ts';
+import { DeliveryTries, type TryOptions } from '../../../sharing/send/deliveries/delivery-tries.ts';
+import { HOW_TO_MAKE_A_KEY } from '../../../sharing/send/deliveries/needs-key.ts';
+import { Confirmations } from '../../../sharing/send/deliveries/open-questions.ts';
 import { CommandError } from '../../command-error.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';

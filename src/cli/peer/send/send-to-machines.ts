@@ -1,14 +1,14 @@
 // What `send` and `share --to` print about their machines. They print when a delivery has changed, and when a machine
 // has been silent for long enough to name it.
 
-import { everywhere, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
-import { isRemembered } from '../../../peer/control/deliveries/is-remembered.ts';
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { MachineStatus } from '../../../peer/control/peer-control.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
+import type { MachineStatus } from '../../../sharing/base/peer-control.ts';
+import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
+import { everywhere, NotEverywhereError } from '../../../sharing/send/deliveries/delivery-wait.ts';
+import { isRemembered } from '../../../sharing/send/deliveries/is-remembered.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { printJson, watchedTerminal } from '../../terminal/output.ts';
 import { formatBytes, formatSaving } from '../../terminal/table.ts';

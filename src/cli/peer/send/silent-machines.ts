@@ -1,10 +1,10 @@
 // A command with --background waits a moment for its machines, so that it can name a mistyped one.
 
-import { NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
-import { isRemembered } from '../../../peer/control/deliveries/is-remembered.ts';
-import { isCalled } from '../../../peer/control/machine-names.ts';
-import type { Delivery, MachineStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import type { Delivery, MachineStatus } from '../../../sharing/base/peer-control.ts';
+import { isCalled } from '../../../sharing/items/machine-names.ts';
+import { NotEverywhereError } from '../../../sharing/send/deliveries/delivery-wait.ts';
+import { isRemembered } from '../../../sharing/send/deliveries/is-remembered.ts';
 import { CommandError } from '../../command-error.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { stateText } from './machine-lines.ts';

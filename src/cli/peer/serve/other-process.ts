@@ -3,7 +3,7 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { findPeerNote } from '../../../api/peer/client/find-peer.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
-import { savedKeyFile, saveKey } from '../../../peer/control/saved-settings.ts';
+import { savedKeyFile, saveKey } from '../../../sharing/base/data-folder/saved-settings.ts';
 import { CommandError } from '../../command-error.ts';
 import { isTyped } from '../../options/configuration.ts';
 import { printLine } from '../../terminal/output.ts';

@@ -7,16 +7,16 @@ import { type PeerApi, startPeerApi } from '../../../api/peer/peer-server.ts';
 import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts';
 import { KEY_VARIABLE, type MemberKey } from '../../../cluster/transport/member-key.ts';
 import { authority } from '../../../net/address.ts';
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import { openPeer } from '../../../peer/control/open-peer.ts';
-import { PeerError } from '../../../peer/control/peer-error.ts';
+import type { Logger } from '../../../runtime/logger.ts';
 import {
   lastingFolder,
   machineSubfolder,
   optionsFolder,
   reserveMachineFolder,
-} from '../../../peer/control/peer-folder.ts';
-import type { Logger } from '../../../runtime/logger.ts';
+} from '../../../sharing/base/data-folder/peer-folder.ts';
+import { PeerError } from '../../../sharing/base/peer-error.ts';
+import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
+import { openPeer } from '../../../sharing/items/open-peer.ts';
 import { CommandError } from '../../command-error.ts';
 import { isTyped } from '../../options/configuration.ts';
 import {

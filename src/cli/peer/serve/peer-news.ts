@@ -1,7 +1,7 @@
-import { pathOf } from '../../../peer/control/completion.ts';
-import { isIncomplete } from '../../../peer/control/left-out.ts';
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
-import type { IncomingCode, UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
+import type { IncomingCode, UndecidedOffer } from '../../../sharing/items/service/peer-service.ts';
+import { isIncomplete } from '../../../sharing/items/share/left-out.ts';
+import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { FollowingNews } from '../following/following-news.ts';

@@ -6,7 +6,7 @@ import type { StoredPassword } from '../../../api/peer/remote/password.ts';
 import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts';
 import { isLoopback } from '../../../net/address.ts';
 import { expandWildcards } from '../../../net/wildcard-hosts.ts';
-import { settingsFolder } from '../../../peer/control/peer-folder.ts';
+import { settingsFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
 import { CommandError } from '../../command-error.ts';
 import { certificateOf } from '../../options/tls-options.ts';
 

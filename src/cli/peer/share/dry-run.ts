@@ -2,13 +2,13 @@
 // If the user's peer is running, its list tells which files are new.
 
 import { findPeer } from '../../../api/peer/client/find-peer.ts';
-import { pathOf } from '../../../peer/control/completion.ts';
-import { firstPaths, groupLeftOut } from '../../../peer/control/left-out.ts';
-import { MARK } from '../../../peer/control/limits.ts';
-import type { PeerControl } from '../../../peer/control/peer-control.ts';
-import { type Leaf, leavesOf, privateFactsOf, withMarks } from '../../../peer/control/previews/file-tree.ts';
-import type { LeftOut } from '../../../peer/control/previews/scan-path.ts';
 import { atOnce } from '../../../runtime/steps.ts';
+import { MARK } from '../../../sharing/base/limits.ts';
+import type { PeerControl } from '../../../sharing/base/peer-control.ts';
+import { firstPaths, groupLeftOut } from '../../../sharing/items/share/left-out.ts';
+import { type Leaf, leavesOf, privateFactsOf, withMarks } from '../../../sharing/items/share/previews/file-tree.ts';
+import type { LeftOut } from '../../../sharing/items/share/previews/scan-path.ts';
+import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';

@@ -1,11 +1,11 @@
 // A command in a terminal has a peer of its own. If the user excludes a file there, the background peer must not keep
 // offering that file from an earlier command, for example to a pupil who comes late. The peer itself checks that only when it
-// opens or resumes an item (../../../peer/paths/private-files.ts).
+// opens or resumes an item (../../../sharing/entries/private-files.ts).
 
 import { findPeer } from '../../../api/peer/client/find-peer.ts';
-import { pathOf } from '../../../peer/control/completion.ts';
-import { firstPaths, isExcludedByUser } from '../../../peer/control/left-out.ts';
-import type { ContentStatus, LeftOut, PeerControl } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus, LeftOut, PeerControl } from '../../../sharing/base/peer-control.ts';
+import { firstPaths, isExcludedByUser } from '../../../sharing/items/share/left-out.ts';
+import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { dataOfPeer, type WhichPeer } from '../running/peer-data.ts';
 import type { TransferView } from '../view/transfer-view.ts';

@@ -1,8 +1,8 @@
 // Warns of a pattern that matches nothing. The command continues as it was typed.
 
 import { basename, dirname, join } from 'node:path';
-import { firstMatch, matchesItself } from '../../../peer/control/exclusions/pattern-checks.ts';
-import { type Source, SourceError, type SourceErrorCode } from '../../../peer/control/previews/scan-path.ts';
+import { firstMatch, matchesItself } from '../../../sharing/items/share/exclusions/pattern-checks.ts';
+import { type Source, SourceError, type SourceErrorCode } from '../../../sharing/items/share/previews/scan-path.ts';
 import { isTypedWith } from '../../options/configuration.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
 import { printError, printJson, shownPath } from '../../terminal/output.ts';

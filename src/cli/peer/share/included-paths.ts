@@ -3,7 +3,7 @@
 import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { pathInside } from '../../../peer/control/exclusions/named-paths.ts';
+import { pathInside } from '../../../sharing/items/share/exclusions/named-paths.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
 import { shownPath } from '../../terminal/output.ts';
 

@@ -1,5 +1,5 @@
 import type { LinkView } from '../../../api/peer/links/link-schemas.ts';
-import type { SharedContent } from '../../../peer/control/peer-control.ts';
+import type { SharedContent } from '../../../sharing/base/peer-control.ts';
 import { printQrCode } from '../../terminal/qr-code.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 

@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
-import { isSecretName } from '../../../peer/control/previews/scan-path.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { isSecretName } from '../../../sharing/items/share/previews/scan-path.ts';
 import { printError, shownPath } from '../../terminal/output.ts';
 import { warnOfExclusions } from './exclusion-warnings.ts';
 import { requireIncluded } from './included-paths.ts';

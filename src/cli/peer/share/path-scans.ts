@@ -2,11 +2,11 @@
 
 import { basename } from 'node:path';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
-import { ChoiceNotes } from '../../../peer/control/exclusions/choice-notes.ts';
-import { namedPaths } from '../../../peer/control/exclusions/named-paths.ts';
-import { lastingFolder, peerFolder, receiversFor } from '../../../peer/control/peer-folder.ts';
-import { type Source, scanPath } from '../../../peer/control/previews/scan-path.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import { lastingFolder, peerFolder, receiversFor } from '../../../sharing/base/data-folder/peer-folder.ts';
+import { ChoiceNotes } from '../../../sharing/items/share/exclusions/choice-notes.ts';
+import { namedPaths } from '../../../sharing/items/share/exclusions/named-paths.ts';
+import { type Source, scanPath } from '../../../sharing/items/share/previews/scan-path.ts';
 import { printError } from '../../terminal/output.ts';
 import { dataOfPeer } from '../running/peer-data.ts';
 import { secretPaths } from '../secret-paths.ts';
@@ -40,7 +40,7 @@ export class PathScans {
   }
 
   async #handedOut(path: string) {
-    const { handedOutPatterns } = await import('../../../peer/control/deliveries/handed-out-patterns.ts');
+    const { handedOutPatterns } = await import('../../../sharing/classroom/handed-out-patterns.ts');
     const receivingFolder = lastingFolder(await this.#data());
     const { to = [], keepEdits } = this.options;
     return await handedOutPatterns(path, { to, keepEdits }, { receivingFolder }, this.#scope.clock);

@@ -2,8 +2,8 @@
 // command's own peer and for the one in the background.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { PeerControl, SharedContent, TrackerStatus } from '../../../peer/control/peer-control.ts';
+import type { PeerControl, SharedContent, TrackerStatus } from '../../../sharing/base/peer-control.ts';
+import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import type { ShareOptions } from './share-options.ts';
 

@@ -1,4 +1,4 @@
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 
 /** Lists the files that stop a download. A single one needs no list, because the reason names it. */

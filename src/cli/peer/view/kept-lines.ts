@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { KeptFile } from '../../../peer/control/peer-control.ts';
+import type { KeptFile } from '../../../sharing/base/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 
 /** Says where an update has put a file of the user: as a line, and as an event for programs. */

@@ -1,5 +1,5 @@
-import { firstPaths, groupLeftOut } from '../../../peer/control/left-out.ts';
-import type { SharedContent } from '../../../peer/control/peer-control.ts';
+import type { SharedContent } from '../../../sharing/base/peer-control.ts';
+import { firstPaths, groupLeftOut } from '../../../sharing/items/share/left-out.ts';
 import { shownPath } from '../../terminal/output.ts';
 import type { TransferView } from './transfer-view.ts';
 

@@ -1,5 +1,5 @@
-import { lackedPaths } from '../../../peer/control/left-out.ts';
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
+import { lackedPaths } from '../../../sharing/items/share/left-out.ts';
 
 const MAX_TARGETS = 5;
 const WHAT = { file: 'file', link: 'link', folder: 'folder', mode: 'mode of', time: 'time of' } as const;

@@ -1,6 +1,6 @@
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
-import type { RenamedPath } from '../../../peer/control/local-content.ts';
-import type { PeerNotice } from '../../../peer/control/local-peer.ts';
+import type { RenamedPath } from '../../../sharing/items/local-content.ts';
+import type { PeerNotice } from '../../../sharing/items/local-peer.ts';
 import { shownPath } from '../../terminal/output.ts';
 
 /** More lines about changed names would push everything else off the screen. */

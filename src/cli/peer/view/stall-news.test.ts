@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { StallNews } from './stall-news.ts';
 
 test('programs hear each change of the code, and people hear each code once', () => {

@@ -1,5 +1,5 @@
-import { isAway } from '../../../peer/control/listed-entries.ts';
-import type { ContentStatus, PeerEvent, Stall } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus, PeerEvent, Stall } from '../../../sharing/base/peer-control.ts';
+import { isAway } from '../../../sharing/items/status/listed-entries.ts';
 
 interface Output {
   say(lines: readonly string[], json: object): void;

@@ -1,4 +1,4 @@
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 
 /** Says what the user has moved, deleted or edited of a finished download: as a line, and as an event. A follower has its own report. */

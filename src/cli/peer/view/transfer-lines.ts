@@ -1,4 +1,4 @@
-import type { ContentState, Stall, WebStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentState, Stall, WebStatus } from '../../../sharing/base/peer-control.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { cutTo, textWidth, toWidth, wrapped } from '../../terminal/text-width.ts';
 

@@ -2,11 +2,11 @@
 // permanent lines in a file or pipe.
 
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
-import { hasFailed } from '../../../peer/control/completion.ts';
-import type { Activity } from '../../../peer/control/content-status.ts';
-import type { ContentNotice, LocalContent } from '../../../peer/control/local-content.ts';
-import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
+import type { ContentNotice, LocalContent } from '../../../sharing/items/local-content.ts';
+import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
+import { hasFailed } from '../../../sharing/items/status/completion.ts';
+import type { Activity } from '../../../sharing/items/status/content-status.ts';
 import { LiveView } from '../../terminal/live-view.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../../terminal/output.ts';
 import { DEFAULT_COLUMNS } from '../../terminal/table.ts';

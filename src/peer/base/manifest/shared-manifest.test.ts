@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
-import { Peer } from '../../control/peer.ts';
+import { Peer } from '../../../sharing/items/peer.ts';
 import { Storage } from '../../store/storage.ts';
 import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import { parseManifest } from './parse-manifest.ts';

@@ -11,8 +11,8 @@ import { basename, dirname, join } from 'node:path';
 import { fileProblem } from '../../../runtime/files/file-problem.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { identityOf, isNumber } from '../file-identity.ts';
+import { REPLACED_ENDING } from '../replaced-names.ts';
 import { codeOf, orNothing } from '../system-errors.ts';
-import { REPLACED_ENDING } from '../work-folders/replaced-names.ts';
 import { SourceError } from './source.ts';
 import { namesBelow } from './source-links.ts';
 

@@ -5,7 +5,7 @@ import type { FileCopies, FollowedLinks } from '../file-layer.ts';
 import type { FoundFile, FoundFiles } from './found-files.ts';
 import type { OwnData } from './own-data.ts';
 
-// The library declares the first three types too, and explains them (../../control/peer-control.ts).
+// The library declares the first three types too, and explains them (../../../sharing/base/peer-control.ts).
 
 export interface SourceChoices {
   readonly exclude?: readonly string[] | undefined;

@@ -12,7 +12,7 @@
 
 import { hash } from 'node:crypto';
 import { basename, dirname } from 'node:path';
-import type { Place } from '../../disk/work-folders/place.ts';
+import type { Place } from '../../disk/place.ts';
 import type { PeerDatabase } from '../database.ts';
 import type { EntryRow } from '../entry-table.ts';
 import type { FormerJob } from './job-table.ts';

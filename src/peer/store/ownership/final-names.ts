@@ -1,6 +1,6 @@
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
+import { companionsOf, databaseOf } from '../../disk/database-files.ts';
 import { FileError, type FileState, isSameState } from '../../disk/file-layer.ts';
-import { companionsOf, databaseOf } from '../../disk/work-folders/database-files.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 import type { StoreFiles } from './file-edits.ts';
 import { NOT_OURS } from './own-files.ts';

@@ -7,7 +7,7 @@ import { receivedBytes, type SentBytes } from '../../base/zeros.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
 import type { IsHole } from '../../disk/holes.ts';
-import { mustCloseAfterReading } from '../../disk/switch/open-files.ts';
+import { mustCloseAfterReading } from '../../disk/open-files.ts';
 import { takeInfo } from '../content-info.ts';
 import { readContent, readerOf } from '../content-reader.ts';
 import { PartNames } from '../part-names.ts';

@@ -7,7 +7,7 @@ const WORK = {
     ...(await import('../create-torrent/hashing-calls.ts')).hashingCalls(scope),
   }),
   earlier: async (scope: Scope) => (await import('../reuse/earlier-calls.ts')).earlierCalls(scope),
-  stage: async (scope: Scope) => (await import('../stage/stage-calls.ts')).stageCalls(scope),
+  stage: async (scope: Scope) => (await import('../../../sharing/update/stage/stage-calls.ts')).stageCalls(scope),
 };
 
 export type WorkKind = keyof typeof WORK;

@@ -2,7 +2,7 @@ import { fileSpans } from '../../../bittorrent/content-layout.ts';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
-import { mustCloseAfterReading } from '../../disk/switch/open-files.ts';
+import { mustCloseAfterReading } from '../../disk/open-files.ts';
 import { readContent } from '../content-reader.ts';
 
 import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';

@@ -1,6 +1,6 @@
 import type { Scope } from '../../../runtime/scope.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
-import { mustCloseAfterReading } from '../../disk/switch/open-files.ts';
+import { mustCloseAfterReading } from '../../disk/open-files.ts';
 import { takeInfo } from '../content-info.ts';
 import { readContent } from '../content-reader.ts';
 import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';

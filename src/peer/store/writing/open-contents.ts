@@ -1,13 +1,13 @@
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { FileCalls } from '../../disk/disk-files.ts';
+import type { Place } from '../../disk/place.ts';
 import type { StateTable } from '../../disk/state-table.ts';
-import type { Place } from '../../disk/work-folders/place.ts';
 import { ChunkStore } from '../chunk-store.ts';
 import { passInfo } from '../content-info.ts';
 import type { PeerDatabase } from '../database.ts';
-import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../stage/records.ts';
 import { type ContentToOpen, notOpen, type OpenedContent } from '../storage-messages.ts';
+import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../versions/records.ts';
 import { type Opener, openParts } from './open-parts.ts';
 import { type ContentParts, WritableContent, type Writer } from './writable-content.ts';
 

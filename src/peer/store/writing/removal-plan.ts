@@ -2,12 +2,12 @@
 
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { hiddenFilesOf } from '../../../sharing/update/switch/hidden-files.ts';
+import { ReplacedFolders } from '../../../sharing/update/work-folders/replaced-folders.ts';
+import { mainWorkFolder } from '../../../sharing/update/work-folders/work-disks.ts';
 import { type FileOnDisk, filesBelow } from '../../disk/files-below.ts';
-import { hiddenFilesOf } from '../../disk/switch/hidden-files.ts';
+import { type Place, pathOfPlace } from '../../disk/place.ts';
 import { orNothing } from '../../disk/system-errors.ts';
-import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
-import { ReplacedFolders } from '../../disk/work-folders/replaced-folders.ts';
-import { mainWorkFolder } from '../../disk/work-folders/work-disks.ts';
 import { storedInfo } from '../content-info.ts';
 import type { PeerDatabase } from '../database.ts';
 import { storedVersion } from '../earlier-version.ts';

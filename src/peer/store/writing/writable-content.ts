@@ -222,7 +222,7 @@ export class WritableContent {
     else if (!isAtomic) store.deleteFiles(indexes);
     else {
       // The version is deleted later, when the rows that show its edits are gone.
-      const { VersionFolders } = await import('../../disk/work-folders/version-folders.ts');
+      const { VersionFolders } = await import('../../../sharing/update/work-folders/version-folders.ts');
       new VersionFolders({ folder: files.folder, savedAs: info.files.top }).disown(this.editsInVersion());
     }
   }
@@ -247,7 +247,7 @@ export class WritableContent {
       const index = info.files.indexOf(relative(files.folder, fullPath).replaceAll(sep, '/'));
       return index !== undefined && !store.unwanted.has(index);
     };
-    const { databaseGuard } = await import('../../disk/switch/overwritten-databases.ts');
+    const { databaseGuard } = await import('../../disk/overwritten-databases.ts');
     files.beforeReplacing = await databaseGuard(isDownloaded);
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { MARK } from '../../../../src/peer/control/limits.ts';
+import { MARK } from '../../../../src/sharing/base/limits.ts';
 import { FileTree, type TreeNode } from './file-tree.ts';
 import { selectionOf } from './selection.ts';
 

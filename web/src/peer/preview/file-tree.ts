@@ -2,7 +2,7 @@
 // needs no request. Nodes change in place, because a tree may have millions of them.
 
 import type { PreviewView, TickBody } from '../../../../src/api/peer/preview-schemas.ts';
-import { MARK } from '../../../../src/peer/control/limits.ts';
+import { MARK } from '../../../../src/sharing/base/limits.ts';
 
 /** Files with these marks come first, in this order. So do the folders that contain them. */
 export const NOTABLE = ['received', 'secret', 'new', 'changed', 'unticked'] as const;

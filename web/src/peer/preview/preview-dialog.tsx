@@ -4,7 +4,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { ShareView } from '../../../../src/api/peer/peer-schemas.ts';
 import type { PreviewView, TickBody } from '../../../../src/api/peer/preview-schemas.ts';
-import { MAX_TICKS } from '../../../../src/peer/control/limits.ts';
+import { MAX_TICKS } from '../../../../src/sharing/base/limits.ts';
 import { send } from '../../api/api-client.ts';
 import { useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';

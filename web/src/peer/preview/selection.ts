@@ -1,7 +1,7 @@
 // What the ticks of a tree amount to. It is computed again after each click.
 
 import type { PreviewView } from '../../../../src/api/peer/preview-schemas.ts';
-import { MARK } from '../../../../src/peer/control/limits.ts';
+import { MARK } from '../../../../src/sharing/base/limits.ts';
 import { type FileTree, isFile, type TreeNode } from './file-tree.ts';
 
 /** Paths that one list names. */

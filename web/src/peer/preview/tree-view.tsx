@@ -1,7 +1,7 @@
 // The files of a preview. Only the rows in view are rendered.
 
 import { useMemo, useState } from 'preact/hooks';
-import { MARK } from '../../../../src/peer/control/limits.ts';
+import { MARK } from '../../../../src/sharing/base/limits.ts';
 import { Badge, type Look } from '../../components/badge.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { Name } from '../../components/text.tsx';

@@ -3,7 +3,7 @@
 
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import { MAX_TICKS } from '../../../../src/peer/control/limits.ts';
+import { MAX_TICKS } from '../../../../src/sharing/base/limits.ts';
 import { toast, toastError } from '../../components/toasts.tsx';
 import { navigate, path } from '../../routing/router.ts';
 import { type UploadAudience, upload, uploadFolder } from '../peer-actions.ts';

@@ -1,4 +1,4 @@
-import type { ServedFile } from '../../../../peer/control/served-content.ts';
+import type { ServedFile } from '../../../../sharing/items/files/served-content.ts';
 
 const ZEROS = Buffer.alloc(1024 * 1024);
 

@@ -1,3 +1,0 @@
-// For the declarations of commands, which must not load a peer.
-
-export { TRANSPORT_MODES } from '../base/transport/transport-mode.ts';

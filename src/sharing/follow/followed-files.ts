@@ -1,0 +1,155 @@
+// Decides when a follower looks at which of its files. It looks at those that events name. Systems lose events without
+// notice, so a rare full scan finds the rest.
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Download } from '../../peer/swarm/download.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
+import { mayBeRemote } from '../base/network-disks.ts';
+import type { SourceProblem } from '../entries/version-source.ts';
+import { ChangeEvents, type WatchFolder } from './change-events.ts';
+import { FileIndex } from './file-index.ts';
+
+/** The events of one save, or of one switch, arrive within this time. */
+export const SETTLE_MS = 500;
+/** Between looks at the top, and the least time between full scans. No event tells that a folder above has moved. */
+export const LOOK_MS = 5_000;
+/** After a slow look, the pause is this many times as long as the look, up to LONGEST_PAUSE_MS. */
+const PAUSE_PER_LOOK = 40;
+const LONGEST_PAUSE_MS = 30_000;
+/** Between full scans while events work. A file takes about 10 µs, so these scans need less than 0.1 % of a core. */
+export const SCAN_MS_PER_FILE = 15;
+/** More names than this count as lost events. */
+export const MAX_NAMED = 5_000;
+
+/** The parts of a `PeerContent` that seeds. */
+export interface FollowedContent {
+  readonly folder: string;
+  readonly download: Pick<Download, 'unwanted' | 'userModified'> & { readonly info: Pick<Download['info'], 'files'> };
+  verify(indexes?: readonly number[]): Promise<void>;
+}
+
+/** It lasts from version to version, so it also hears what happens during an update. */
+export class FollowedFiles {
+  readonly #now: () => number;
+  readonly #events: ChangeEvents;
+  readonly #wake: () => void;
+  /** The version of the last look. Undefined before the first, and after `close`. */
+  #known: (Pick<FollowedContent['download'], 'info' | 'unwanted'> & { readonly index: FileIndex }) | undefined;
+  /** The paths that events have named since the last look began. */
+  #named = new Set<string>();
+  /** True if changes may have gone unheard since the last full scan began. */
+  #hasGap = true;
+  /** True from a change without an event until the next event. */
+  #isDeaf = false;
+  #isRemote = false;
+  /** These three are on the monotonic clock. `#restUntilMs` delays the other two. */
+  #lookAtMs = 0;
+  #scanAtMs = 0;
+  #restUntilMs = 0;
+
+  /** @param wake is called when `dueAtMs` has become earlier */
+  constructor(clock: Clock, wake: () => void, watchFolder?: WatchFolder) {
+    this.#now = clock.now;
+    this.#wake = wake;
+    this.#events = new ChangeEvents((path) => this.#hear(path), clock, watchFolder);
+  }
+
+  /** When to call `look`, on the monotonic clock. */
+  get dueAtMs(): number {
+    return Math.max(this.#restUntilMs, Math.min(this.#lookAtMs, this.#scanAtMs));
+  }
+
+  /** Whether events have told of every change since the last full scan, as far as anybody can know. */
+  get isHearing(): boolean {
+    return !this.#hasGap && !this.#isDeaf && !this.#isRemote && this.#events.failure === undefined;
+  }
+
+  /** Set while the system refuses to watch the files. */
+  get problem(): SourceProblem | undefined {
+    return this.#events.problem;
+  }
+
+  /** Returns whether a content knows of all changes of its files. */
+  covers(content: FollowedContent): boolean {
+    return this.isHearing && this.#named.size === 0 && this.#isKnown(content);
+  }
+
+  /**
+   * Has the content verify the files that may have changed. No switch may be under way, because its renames would count
+   * as edits. Calls must not overlap.
+   * @throws the signal's reason; as `PeerContent.verify`
+   */
+  async look(content: FollowedContent, signal: AbortSignal): Promise<void> {
+    const beganMs = this.#now();
+    const isFull = this.#hasGap || beganMs >= this.#scanAtMs;
+    this.#lookAtMs = Number.POSITIVE_INFINITY;
+    try {
+      await (isFull ? this.#scan(content, signal) : this.#lookAtNamed(content, signal));
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+    const nowMs = this.#now();
+    const pauseMs = Math.min(LONGEST_PAUSE_MS, PAUSE_PER_LOOK * (nowMs - beganMs));
+    const pollAtMs = nowMs + Math.max(LOOK_MS, pauseMs);
+    if (isFull) this.#scanAtMs = Math.max(pollAtMs, nowMs + this.#known!.index.count * SCAN_MS_PER_FILE);
+    if (!this.isHearing) this.#scanAtMs = Math.min(this.#scanAtMs, pollAtMs);
+    this.#lookAtMs = Math.min(this.#lookAtMs, nowMs + LOOK_MS);
+    // A file that keeps changing is hashed at each look.
+    const isEdited = content.download.userModified.length > 0;
+    if (isEdited || !this.isHearing) this.#restUntilMs = pollAtMs;
+    else this.#restUntilMs = nowMs + (isFull ? 0 : pauseMs);
+  }
+
+  /** Ends all watches. The next look, after LOOK_MS, starts anew. */
+  close(): void {
+    this.#events.close();
+    this.#known = undefined;
+    this.#hasGap = true;
+    this.#restUntilMs = this.#now() + LOOK_MS;
+    this.#scanAtMs = 0;
+  }
+
+  async #scan(content: FollowedContent, signal: AbortSignal): Promise<void> {
+    const isExplained = !this.covers(content);
+    const before = content.download.userModified;
+    const index = this.#indexOf(content);
+    this.#named = new Set();
+    this.#hasGap = false;
+    const wasCovered = await this.#events.cover(index);
+    this.#isRemote = await mayBeRemote(index.top);
+    await untilAborted(content.verify(), signal);
+    const hasNews = !isDeepStrictEqual(before, content.download.userModified);
+    if (hasNews && wasCovered && !isExplained && this.covers(content)) this.#isDeaf = true;
+  }
+
+  async #lookAtNamed(content: FollowedContent, signal: AbortSignal): Promise<void> {
+    const index = this.#indexOf(content);
+    const named = this.#named;
+    this.#named = new Set();
+    const indexes = index.find(named, await this.#events.mend(index));
+    if (indexes.length > 0) await untilAborted(content.verify(indexes), signal);
+  }
+
+  #hear(path: string | undefined): void {
+    if (path === undefined || this.#named.size >= MAX_NAMED) this.#hasGap = true;
+    else this.#named.add(path);
+    this.#isDeaf = false;
+    const settledMs = this.#now() + SETTLE_MS;
+    if (settledMs >= this.#lookAtMs) return;
+    this.#lookAtMs = settledMs;
+    this.#wake();
+  }
+
+  #indexOf(content: FollowedContent): FileIndex {
+    const { info, unwanted } = content.download;
+    if (this.#isKnown(content)) return this.#known!.index;
+    this.#known = { info, unwanted, index: new FileIndex(content.folder, info.files, unwanted) };
+    return this.#known.index;
+  }
+
+  #isKnown({ download }: FollowedContent): boolean {
+    return download.info === this.#known?.info && download.unwanted === this.#known.unwanted;
+  }
+}

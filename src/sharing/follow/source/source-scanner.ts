@@ -1,0 +1,159 @@
+// Knows what a source contains. It looks only at the files that events name. Systems lose events without notice, so a
+// slow full scan finds the rest.
+
+import { basename, join } from 'node:path';
+import { databaseOf } from '../../../peer/disk/database-files.ts';
+import { differentFiles } from '../../../peer/disk/tree/found-files.ts';
+import { IGNORE_FILE, ignoreRules } from '../../../peer/disk/tree/ignore-rules.ts';
+import type { ScanChoices, Source } from '../../../peer/disk/tree/source.ts';
+import { findAgain, findSource, type ScanOptions } from '../../../peer/store/create-torrent/source-files.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import type { SourceProblem } from '../../entries/version-source.ts';
+import { ChangeEvents, type ChangeListener, EVERYTHING, type WatchedTree, type WatchFolder } from '../change-events.ts';
+import { ScannedStates } from './scanned-states.ts';
+import type { WatchPace } from './watch-pace.ts';
+
+/** With more names than this, a full scan costs little more. */
+const MAX_NAMED = 100;
+/** The same as `scanShare`, for `pollMs`. */
+const POLL_SHARE = 0.1;
+
+export class SourceScanner {
+  /** How long the last scan took. */
+  scanMs = 0;
+  readonly #path: string;
+  readonly #choices: ScanChoices;
+  readonly #pace: WatchPace;
+  readonly #scope: Scope;
+  readonly #events: ChangeEvents;
+  /** Undefined during a scan. */
+  #last: Source | undefined;
+  /** Those of the last scan that has ended. */
+  #states: ScannedStates | undefined;
+  /** The paths that events have named since the last scan began. */
+  #named = new Set<string>();
+  /** The last full scan. `isCovered`: all its folders had a watch before it began. */
+  #full = { tookMs: 0, nextAtMs: 0, isCovered: false };
+  /** True from a change without an event until the next event. */
+  #isDeaf = false;
+
+  constructor(
+    path: string,
+    choices: ScanChoices,
+    pace: WatchPace,
+    onChange: ChangeListener,
+    scope: Scope,
+    watchFolder?: WatchFolder,
+  ) {
+    this.#path = path;
+    this.#choices = choices;
+    this.#pace = pace;
+    this.#scope = scope;
+    const listener: ChangeListener = (path) => {
+      const changed = path !== undefined && basename(path) === IGNORE_FILE ? EVERYTHING : path;
+      if (changed === undefined) this.doubt();
+      else this.#named.add(this.#named.size < MAX_NAMED ? changed : EVERYTHING);
+      this.#isDeaf = false;
+      onChange(changed);
+    };
+    this.#events = new ChangeEvents(listener, scope.clock, watchFolder);
+  }
+
+  /** The time between full scans while events cannot be trusted, or something is wrong. */
+  get pollMs(): number {
+    return Math.max(this.#pace.pollMs, this.#full.tookMs / POLL_SHARE);
+  }
+
+  /** Returns the time until the next scan. @param atMostMs counts only while scans are cheap */
+  waitMs(atMostMs = Number.POSITIVE_INFINITY): number {
+    if (this.#isDeaf || this.#events.failure) return this.pollMs;
+    const soonMs = Math.max(atMostMs, this.scanMs / POLL_SHARE);
+    return Math.max(this.#pace.quietMs, Math.min(soonMs, this.#full.nextAtMs - this.#scope.clock.now()));
+  }
+
+  get problem(): SourceProblem | undefined {
+    return this.#events.problem;
+  }
+
+  /** @returns also the paths that have changed without an event. They may still be changing. @throws {SourceError} */
+  async scan(signal: AbortSignal, onFound?: ScanOptions['onFound']): Promise<{ source: Source; unheard: string[] }> {
+    const last = this.#last;
+    const named = this.#named;
+    const beganMs = this.#scope.clock.now();
+    this.#named = new Set();
+    this.#last = undefined;
+    // The full scan explains an error better.
+    const found =
+      last && named.size > 0 ? await findAgain(last, named, signal, this.#scope).catch(() => undefined) : last;
+    const options = { ...this.#choices, signal, onFound, scope: this.#scope };
+    const isDue = this.#isDeaf || beganMs >= this.#full.nextAtMs;
+    const source = found && !isDue ? found : await findSource(this.#path, options);
+    this.scanMs = this.#scope.clock.now() - beganMs;
+    this.#last = source;
+    this.#states = new ScannedStates(source);
+    if (source === found) return { source, unheard: [] };
+
+    const isCovered = await this.#events.cover({ ...watchedTreeOf(source), isUnchanged: this.#isUnchanged });
+    let unheard = last ? differences(last, source) : [EVERYTHING];
+    // An event for anything but a plain file may stand for any change.
+    if (last && isCovered) unheard = found ? unheard.filter((path) => !named.has(path) && !this.#named.has(path)) : [];
+    this.#isDeaf ||= unheard.length > 0 && this.#named.size === 0 && found !== undefined && this.#full.isCovered;
+    const restMs = Math.max(this.#pace.rescanMs, this.scanMs / this.#pace.scanShare);
+    // A change between the scan and a new watch would go unheard.
+    const nextAtMs = isCovered && unheard.length === 0 ? this.#scope.clock.now() + restMs : 0;
+    this.#full = { tookMs: this.scanMs, nextAtMs, isCovered };
+    return { source, unheard };
+  }
+
+  /** Makes the next scan a full one. */
+  doubt(): void {
+    this.#full.nextAtMs = 0;
+  }
+
+  /** Makes the next scan look at this file. */
+  doubtFile(path: string): void {
+    this.#named.add(path);
+  }
+
+  /** Makes everything in the next scan count as changed. A disk that returns may do so in the middle of it. */
+  forget(): void {
+    this.#states = undefined;
+    this.#last = undefined;
+  }
+
+  /** Ends all watches, until the next scan. */
+  close(): void {
+    this.#events.close();
+    this.doubt();
+    this.#full.isCovered = false;
+  }
+
+  readonly #isUnchanged = (path: string): boolean => {
+    const isCompanion = databaseOf(path) !== undefined;
+    // The events of a long copy cost no look at the disk. But a reader of a database may never stop.
+    const isKnownChange = this.#named.has(path) || this.#named.size >= MAX_NAMED;
+    if (isKnownChange && !isCompanion) return false;
+    if (!this.#states?.isCurrent(path)) return false;
+    // The scan under way may have seen a log while it had data.
+    if (isCompanion && !this.#last) this.doubtFile(path);
+    return true;
+  };
+}
+
+function watchedTreeOf(source: Source): WatchedTree {
+  const isIgnored = ignoreRules(source);
+  return {
+    top: join(source.folder, source.name),
+    folders: new Set(source.folders.map(({ path }) => path.join('/'))),
+    isIgnored: (path, isFolder) => path.at(-1) !== IGNORE_FILE && isIgnored(path, isFolder),
+  };
+}
+
+/**
+ * Returns the paths of the files that differ, and EVERYTHING for folders and links. Times of folders change with
+ * excluded files too.
+ */
+export function differences(one: Source, other: Source): string[] {
+  const treeOf = ({ folders, links }: Source) => JSON.stringify([folders.map(({ path, mode }) => [path, mode]), links]);
+  return [...differentFiles(one.files, other.files), ...(treeOf(one) === treeOf(other) ? [] : [EVERYTHING])];
+}

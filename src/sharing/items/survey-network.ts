@@ -1,0 +1,41 @@
+import type { ClusterLookup } from '../../peer/discovery/cluster/cluster-sockets.ts';
+import { servesNetwork } from '../../peer/discovery/directory.ts';
+import { listNearby } from '../../peer/discovery/local/lists.ts';
+import { Roster } from '../../peer/discovery/local/roster.ts';
+import { besideCluster } from '../../peer/discovery/merged-list.ts';
+import { Network } from '../../peer/discovery/network/network.ts';
+import { PeerInfoRequester } from '../../peer/discovery/peer-info-requester.ts';
+
+/** By then, the search for a tracker has also tried broadcast and the remembered instances. */
+const WIDE_SEARCH_MS = 2_000;
+
+/**
+ * Lists the contents of the peers in this network, and looks for the cluster meanwhile, without opening a peer. The
+ * result combines them with the cluster's list as `besideCluster` does.
+ * @throws {TrackerError} BAD_INTERFACE if no interface can be used
+ */
+export async function surveyNetwork(lookup: ClusterLookup) {
+  const network = new Network(lookup);
+  const requester = new PeerInfoRequester(network, lookup);
+  const roster = new Roster(network.mdns, false);
+  try {
+    await requester.open();
+    const wide = requester.answersNow(WIDE_SEARCH_MS).catch(() => false);
+    const { signal } = new AbortController();
+    const { found, incomplete } = await listNearby(network, roster, signal, () => servesNetwork(requester));
+    const contents = found.all.sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
+    const mayBeElsewhere = contents.length === 0 || (lookup.memory?.trackers.length ?? 0) > 0;
+    await (mayBeElsewhere ? wide : requester.answersNow());
+    const warnings = incomplete.map(
+      (machine) =>
+        `the list of ${machine} is incomplete: it stopped answering, or a firewall drops even replies over UDP`,
+    );
+    const { tracker, notice } = requester;
+    if (notice !== undefined) warnings.push(notice);
+    return { tracker, warnings, blocked: network.blocked?.message, contents, ...besideCluster(contents) };
+  } finally {
+    roster.close();
+    await requester.close();
+    network.close();
+  }
+}

@@ -1,0 +1,466 @@
+// Repeats the offers of all deliveries, and passes each report to the `Recipients` of its delivery. The search for
+// machines runs only while something is offered, awaited or listed.
+
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { RecentMap } from '../../runtime/recent-map.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
+import { Wakeup } from '../../runtime/wakeup.ts';
+import { MAX_MACHINES } from '../machines/machine-ids.ts';
+import { MachineSearch, type MachineSearchOptions, type SearchEvents } from './machine-search.ts';
+import type { KnownMachine, MachineTable } from './machine-table.ts';
+import { ENTRY_BYTES } from './message-fields.ts';
+import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import type { PrivateSender } from './private/private-sender.ts';
+import type { Recipient } from './recipient-row.ts';
+import { Recipients } from './recipients.ts';
+import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';
+import { isAddress, sentAs } from './targets.ts';
+
+/** How often an offer is repeated. Each repetition asks the machines for a report. */
+const REPEAT_MS = 1_000;
+/**
+ * How long a new search for machines takes in one network, and how long it continues after the last request for the
+ * list.
+ */
+const LIST_MS = 1_500;
+const LISTING_MS = 30_000;
+/** If the list's time ends this much too late, the process has stood still. It gets as long again to read the answers. */
+const OVERDUE_MS = 200;
+/**
+ * A machine that receives nothing for this long may be unable to connect, so the sender tries it from its side. In a
+ * crowd, it more likely waits for a busy sender, which further connections would slow down.
+ */
+const STALLED_MS = { least: 2_000, perMachine: 250, most: 15_000 };
+/** How often the firewall is opened for a machine that may still connect. It stays open for 30 s. */
+const ADMIT_MS = 10_000;
+/** A stored delivery may wait for days. After these repeats, it leaves the settled machines in peace. */
+const OPENING_REPEATS = 10;
+/** The wait for the other logins of a machine has steps of this length, and at least one. */
+const LOGINS_STEP_MS = 50;
+
+export interface OfferedContent {
+  /** 20 bytes. */
+  readonly infoHash: Uint8Array;
+  readonly name: string;
+  /** Bytes. */
+  readonly size: number;
+  /** For these two, see `Offer`. */
+  readonly files?: number | undefined;
+  readonly isResumed?: boolean | undefined;
+  /** Adds the fields that change with the version or the targets. The machine is undefined in a channel. */
+  readonly complete?: ((offer: Offer, machine: KnownMachine | undefined) => Offer) | undefined;
+  /** Answers the `question` of a report. */
+  readonly answer?: (report: Report, machine: KnownMachine | undefined) => Promise<Uint8Array | undefined>;
+  /** Returns a report as it counts for the sender. */
+  readonly judge?: (report: Report, machine: KnownMachine | undefined) => Report;
+  /** True if it continues an earlier run. */
+  readonly isContinued?: boolean | undefined;
+  /** Returns whether its torrent exceeds SHORT_LIST_LIMITS. A machine may then be silent for longer. */
+  readonly hasLongList?: () => boolean;
+  /** Is told how many machines are about to download it, whenever more have answered. */
+  readonly expect?: (receivers: number) => void;
+}
+
+export interface ContentOffersOptions extends MachineSearchOptions {
+  /** Called with the port for peers of a machine that has accepted a public content, and receives nothing. */
+  readonly onStalled?: ((sha1: string, peer: PeerEndpoint) => void) | undefined;
+}
+
+interface Offered {
+  readonly content: OfferedContent;
+  /** As they are sent. */
+  readonly to: readonly string[];
+  readonly hasAddresses: boolean;
+  readonly run: Uint8Array;
+  readonly recipients: Recipients;
+  readonly carrier: PrivateSender | undefined;
+  /** Since when each machine has received nothing, by id. */
+  readonly stalledAtMs: Map<string, number>;
+  /** Whether the other logins of each machine have had time to answer, by id. */
+  readonly logins: Map<string, 'awaited' | 'known'>;
+  repeats: number;
+}
+
+/**
+ * Offers contents to other machines where a peer runs, for as long as it is open, and collects their reports.
+ *
+ * ```ts
+ * const { scope, discovery, port } = peer;
+ * const offers = await ContentOffers.open({ scope, discovery, key: null, port });
+ * const recipients = new Recipients(['lab-a'], scope);
+ * offers.offer(content, recipients);
+ * recipients.changes.on(() => show(recipients.rows)); // [{ name: 'lab-a-01', state: 'downloading', ... }, ...]
+ * ```
+ */
+export class ContentOffers {
+  readonly table: MachineTable;
+  readonly #options: ContentOffersOptions;
+  readonly #scope: Scope;
+  readonly #search: MachineSearch;
+  /** By sha1. */
+  readonly #offered = new Map<string, Offered>();
+  /** By the hash in their datagrams, which is not the sha1 for private contents. */
+  readonly #announced = new Map<string, Offered>();
+  /** By the endpoint of a machine's peer. */
+  readonly #admittedAtMs = new RecentMap<string, number>(MAX_MACHINES);
+  /** The number of open scopes of `keepSearching`. */
+  #searchers = 0;
+  /** The same for `searchAhead`. */
+  #searchersAhead = 0;
+  /** When the search began; undefined while it rests. */
+  #searchesSinceMs: number | undefined;
+  #listedAtMs = Number.NEGATIVE_INFINITY;
+  #begunAtMs = Number.NEGATIVE_INFINITY;
+
+  /** @throws the system's error if no UDP socket can be opened */
+  static async open(options: ContentOffersOptions): Promise<ContentOffers> {
+    const offers = new ContentOffers(options);
+    try {
+      await offers.#scope.run(() => offers.#search.open());
+      return offers;
+    } catch (error) {
+      await offers.close();
+      throw error;
+    }
+  }
+
+  private constructor(options: ContentOffersOptions) {
+    this.#options = options;
+    const scope = options.scope.child();
+    this.#scope = scope;
+    const events: SearchEvents = {
+      report: (report, host, reply) => this.#receive(report, host, reply),
+      found: (machine) => {
+        for (const offered of this.#offered.values()) this.#sendTo(machine, offered, true);
+      },
+    };
+    this.#search = new MachineSearch({ ...options, scope }, events);
+    this.table = this.#search.table;
+    scope.every(REPEAT_MS, () => this.#repeat());
+    scope.defer(() => {
+      for (const sha1 of this.#offered.keys()) this.withdraw(sha1);
+    });
+  }
+
+  /**
+   * Offers a content, in place of an earlier offer of it. Machines that already have it check it again.
+   * @param carrier for a private content
+   */
+  offer(content: OfferedContent, recipients: Recipients, carrier?: PrivateSender): void {
+    const sha1 = formatInfoHash(content.infoHash);
+    const { random, logger } = this.#scope;
+    const { to } = recipients;
+    this.withdraw(sha1);
+    logger.debug(`offering ${sha1} to ${to.join(', ')}`);
+    const run = random.bytes(TOKEN_BYTES);
+    const targets = [...new Set(to.map(sentAs))];
+    const hasAddresses = targets.some(isAddress);
+    const offered = {
+      content,
+      to: targets,
+      hasAddresses,
+      run,
+      recipients,
+      carrier,
+      stalledAtMs: new Map(),
+      logins: new Map(),
+      repeats: 0,
+    };
+    this.#offered.set(sha1, offered);
+    this.#announced.set(formatInfoHash(carrier?.id ?? content.infoHash), offered);
+    if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
+    this.search();
+    this.#search.callAt(targets.filter(isAddress));
+    recipients.beginRun(this.#search, content.hasLongList);
+    this.#search.callDoubted();
+    this.#announce(offered, true);
+  }
+
+  /** Begins a new search for machines. Each offer does so, unless one has just begun. */
+  search(): void {
+    // Once is enough for the many files of one command.
+    if (this.#scope.clock.now() - this.#begunAtMs >= REPEAT_MS || this.#search.isComplete) this.#begin();
+  }
+
+  /** Ends an offer. Machines that have begun to download continue. */
+  withdraw(sha1: string): void {
+    const { carrier, recipients } = this.#offered.get(sha1) ?? {};
+    recipients?.endRun();
+    if (this.#offered.delete(sha1)) this.#scope.logger.debug(`the offer of ${sha1} has ended`);
+    this.#announced.delete(carrier ? formatInfoHash(carrier.id) : sha1);
+    void carrier?.close();
+  }
+
+  /**
+   * Returns the machines that answer. It waits for them if nobody has asked lately. Rejects if this is closed
+   * meanwhile.
+   */
+  async machines(): Promise<KnownMachine[]> {
+    this.#listedAtMs = this.#scope.clock.now();
+    await this.#awaitAnswers(this.#searchesSinceMs ?? this.#begin());
+    // A delivery that follows must know these machines.
+    this.table.save();
+    return this.#answering;
+  }
+
+  /** See `MachineSearch`. */
+  isOwn(target: string): boolean {
+    return this.#search.isOwn(target);
+  }
+
+  /** Keeps searching until the scope closes, although nothing may be offered. */
+  keepSearching(scope: Scope): void {
+    this.#searchers++;
+    scope.defer(() => this.#searchers--);
+    if (this.#searchesSinceMs === undefined) this.#begin();
+  }
+
+  /** Like `keepSearching`, while a content is hashed. Its first offer then finds the table filled. */
+  searchAhead(scope: Scope): void {
+    this.#searchersAhead++;
+    scope.defer(() => this.#searchersAhead--);
+    this.keepSearching(scope);
+  }
+
+  /**
+   * Gives the machines time to answer, and returns the rows that a delivery to these targets would have. Nothing is
+   * offered. @throws the reason of the scope's signal
+   */
+  async rowsFor(to: readonly string[], scope: Scope): Promise<Recipient[]> {
+    const recipients = new Recipients(to, scope);
+    this.search();
+    this.searchAhead(scope);
+    recipients.beginRun(this.#search);
+    scope.defer(() => recipients.endRun());
+    // In steps, so that the answers are read even if this process stands still for a while.
+    for (let ms = 0; ms < GROUP_ANSWERED_MS + this.#search.slownessMs; ms += REPEAT_MS) await scope.sleep(REPEAT_MS);
+    return recipients.rows;
+  }
+
+  /** Can be called twice. */
+  close(): Promise<void> {
+    return this.#scope.close();
+  }
+
+  get #answering(): KnownMachine[] {
+    const { table } = this;
+    const refusing = table.refusing.filter(({ id, host }) => table.get(id)?.host !== host);
+    return [...table.present, ...refusing];
+  }
+
+  async #awaitAnswers(sinceMs: number): Promise<void> {
+    const remainingMs = () => {
+      const isEmpty = this.#answering.length === 0;
+      if (!isEmpty && this.#search.isComplete) return 0;
+      // A busy machine answers late, and an empty list would say that none runs.
+      return sinceMs + LIST_MS + Math.max(this.#search.slownessMs, isEmpty ? LIST_MS : 0) - this.#scope.clock.now();
+    };
+    if (remainingMs() <= 0) return;
+    const scope = this.#scope.child();
+    const over = Promise.withResolvers<void>();
+    const check = () => (remainingMs() > 0 ? wakeup.at(scope.clock.now() + remainingMs()) : over.resolve());
+    const wakeup: Wakeup = new Wakeup(scope, check);
+    scope.defer(this.table.changes.on((machine) => wakeup.news(machine === undefined)));
+    check();
+    await untilAborted(over.promise, scope.signal).finally(() => scope.close());
+    if (remainingMs() < -OVERDUE_MS) await this.#scope.sleep(OVERDUE_MS);
+  }
+
+  #repeat(): void {
+    const nowMs = this.#scope.clock.now();
+    const isListing = nowMs - this.#listedAtMs < LISTING_MS;
+    const isInUse = this.#offered.size > 0 || this.#searchers > this.#searchersAhead || isListing;
+    const isAhead = !isInUse && this.#searchersAhead > 0;
+    // The machines that were there at the user's command are owed the delivery.
+    this.table.expire(isAhead && nowMs - this.#begunAtMs > LIST_MS);
+    if (isInUse || isAhead) this.#search.tick(this.#addresses);
+    else if (this.#searchesSinceMs !== undefined) {
+      this.#searchesSinceMs = undefined;
+      this.#begunAtMs = Number.NEGATIVE_INFINITY;
+      this.#search.rest();
+    }
+    for (const offered of this.#offered.values()) this.#announce(offered, false);
+    if (this.#offered.values().some((offered) => !isLate(offered))) this.#search.callNewcomers();
+  }
+
+  /** @returns when the search began */
+  #begin(): number {
+    this.#begunAtMs = this.#scope.clock.now();
+    this.#searchesSinceMs ??= this.#begunAtMs;
+    this.#search.begin(this.#addresses);
+    return this.#searchesSinceMs;
+  }
+
+  get #addresses(): Set<string> {
+    return new Set(this.#offered.values().flatMap(({ to }) => to.filter(isAddress)));
+  }
+
+  #announce(offered: Offered, isFirst: boolean): void {
+    const { carrier, recipients } = offered;
+    // After a sleep of this machine, the timer for the term is late.
+    if (recipients.hasExpired) {
+      recipients.changes.emit(true);
+      return;
+    }
+    offered.repeats++;
+    for (const machine of this.table.present) this.#sendTo(machine, offered, isFirst);
+    // Complete recipients help those that are behind.
+    if (carrier && isLate(offered) && !recipients.rows.some(({ state }) => state === 'downloading')) {
+      carrier.dismiss((report) => !recipients.needsOffers(this.table.idOf(report) ?? ''));
+    }
+    carrier?.ask((calledAs, peer) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, peer)));
+  }
+
+  #sendTo(machine: KnownMachine, offered: Offered, isFirst: boolean): void {
+    if (!offered.recipients.needsOffers(machine.id)) return;
+    const mayBeAmbiguous = offered.recipients.mayBeAmbiguous(machine);
+    // Its next hello decides whether a target means it.
+    if ((mayBeAmbiguous || offered.recipients.isPinning) && this.table.doubted.includes(machine)) return;
+    const logins = offered.logins.get(machine.id);
+    if (logins !== 'known' && mayBeAmbiguous) {
+      offered.logins.set(machine.id, 'awaited');
+      if (logins === undefined) this.#scope.spawn(() => this.#sendAfterSearch(machine, offered));
+      return;
+    }
+    const own = [...new Set(offered.recipients.targetsOf(machine).map(sentAs))];
+    const { hello, mailbox } = machine.contact!;
+    const { port } = hello;
+    // A machine follows an invitation without waiting for a reply to its report.
+    if (isFirst && port && own.length > 0) this.#admit({ host: mailbox.host, port });
+    const addressee = offered.hasAddresses && { instance: hello.instance };
+    for (const targets of inDatagrams(own)) {
+      this.#search.send({ ...this.#datagramOf(offered, targets, machine), ...addressee }, mailbox);
+    }
+  }
+
+  /** In steps, so that the answers are read even if this process stands still for a while. */
+  async #sendAfterSearch({ id, host }: KnownMachine, offered: Offered): Promise<void> {
+    for (let ms = 0; ms < ANSWERED_MS + this.#search.slownessMsAt(host); ms += LOGINS_STEP_MS) {
+      await this.#scope.sleep(LOGINS_STEP_MS);
+      if (this.#search.hasHeardRoster) break;
+    }
+    offered.logins.set(id, 'known');
+    const machine = this.table.get(id);
+    const isOffered = this.#offered.get(formatInfoHash(offered.content.infoHash)) === offered;
+    if (machine && isOffered) this.#sendTo(machine, offered, true);
+  }
+
+  /** Returns the target by which a machine answered an invitation, and the others that include the same machine. */
+  #targetsBeside({ recipients }: Offered, calledAs: string, peer: PeerEndpoint): readonly string[] {
+    const machine = this.table.withPeerAt(peer);
+    const others = machine ? recipients.targetsOf(machine).map(sentAs) : [];
+    return inDatagrams([...new Set([calledAs, ...others])])[0];
+  }
+
+  #receive(report: Report, host: string, reply: (offer: Offer) => void): void {
+    const offered = this.#announced.get(formatInfoHash(report.infoHash));
+    if (offered === undefined || Buffer.compare(report.run, offered.run) !== 0) return;
+    // Before the reply, so that the machine finds the way open.
+    if (report.state !== 'done' && report.state !== 'declined') this.#admit({ host, port: report.port });
+    if (!offered.carrier) this.#heard(offered, report, host, undefined, reply);
+  }
+
+  #admit(peer: PeerEndpoint): void {
+    const name = formatEndpoint(peer);
+    const nowMs = this.#scope.clock.now();
+    if (nowMs - (this.#admittedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < ADMIT_MS) return;
+    this.#admittedAtMs.set(name, nowMs);
+    this.#options.discovery.neighbours?.admit(peer);
+  }
+
+  /** @returns false if the machine must not get the content */
+  #heard(
+    offered: Offered,
+    report: Report,
+    host: string,
+    code: string | undefined,
+    reply: (offer: Offer) => void,
+  ): boolean {
+    if (Buffer.compare(report.run, offered.run) !== 0) return false;
+    // With a key, no user is asked. The machine only waits for the answer to its challenge.
+    const isChallenge = report.state === 'asked' && this.#options.key !== null;
+    const state = isChallenge ? 'downloading' : report.state;
+    const now = this.#scope.clock.now();
+    const unfinishedBefore = offered.recipients.unfinished;
+    const { judge = (same) => same } = offered.content;
+    const machine = this.table.get(this.table.idOf(report) ?? '');
+    const id = offered.recipients.heard(judge({ ...report, state }, machine), host, code);
+    if (id === undefined) return false;
+    const { unfinished } = offered.recipients;
+    if (unfinished > unfinishedBefore) offered.content.expect?.(unfinished);
+    if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs], machine), echo: report.challenge });
+    if (report.question) this.#scope.spawn(() => this.#answer(offered, report, machine, reply));
+    const { stalledAtMs, content, carrier } = offered;
+    if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
+    else if (!stalledAtMs.has(id)) stalledAtMs.set(id, now);
+    else if (now - stalledAtMs.get(id)! >= stalledMsAmong(unfinished)) {
+      stalledAtMs.delete(id);
+      this.#options.onStalled?.(formatInfoHash(content.infoHash), { host, port: report.port });
+    }
+    return true;
+  }
+
+  async #answer(offered: Offered, report: Report, machine: KnownMachine | undefined, reply: (offer: Offer) => void) {
+    const answer = await offered.content.answer?.(report, machine);
+    if (!answer || this.#offered.get(formatInfoHash(offered.content.infoHash)) !== offered) return;
+    reply({ ...this.#offerOf(offered, [report.calledAs], machine), answer });
+  }
+
+  #datagramOf(offered: Offered, to: readonly string[], machine: KnownMachine): Offer {
+    const offer = this.#offerOf(offered, to, machine);
+    const { carrier } = offered;
+    if (!carrier) return offer;
+    // Others can read an invitation, so it has only what a machine needs to connect.
+    const { kind, port, from, run, isResumed } = offer;
+    const blank = { infoHash: carrier.id, name: '', size: 0, mode: 'plain' } as const;
+    return { kind, port, from, run, isResumed, to, ...blank, isInvitation: true };
+  }
+
+  #offerOf({ content, run }: Offered, to: readonly string[], machine?: KnownMachine): Offer {
+    const { infoHash, name, size, files, isResumed, complete = (same) => same } = content;
+    const from = this.#options.discovery.network.name;
+    const { port } = this.#options;
+    const offer: Offer = {
+      kind: 'offer',
+      infoHash,
+      name,
+      size,
+      files,
+      mode: 'plain',
+      to,
+      port,
+      from,
+      run,
+      ...(isResumed && { isResumed }),
+    };
+    return complete(offer, machine);
+  }
+}
+
+function stalledMsAmong(machines: number): number {
+  const { least, perMachine, most } = STALLED_MS;
+  return Math.min(most, Math.max(least, perMachine * machines));
+}
+
+/** Returns whether nobody waits at a command for this offer any more. */
+function isLate({ content, recipients, repeats }: Offered): boolean {
+  return content.isContinued || (recipients.isStored && repeats > OPENING_REPEATS);
+}
+
+/** Divides the targets among as many datagrams as they need. */
+function inDatagrams(to: readonly string[]): readonly (readonly string[])[] {
+  const datagrams: string[][] = [];
+  let bytes = Number.POSITIVE_INFINITY;
+  for (const name of to) {
+    const length = Buffer.byteLength(name) + ENTRY_BYTES;
+    if (bytes + length > MAX_TARGETS_BYTES) {
+      datagrams.push([]);
+      bytes = 0;
+    }
+    bytes += length;
+    datagrams.at(-1)!.push(name);
+  }
+  return datagrams;
+}

@@ -1,0 +1,280 @@
+// The route of a private offer: the recipient's end of one channel, which is about one content. It collects what the
+// sender proves, obtains the pass of this run, and lets that pass lead to the content.
+
+import { timingSafeEqual } from 'node:crypto';
+import { join } from 'node:path';
+import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import { withoutZone } from '../../../net/address.ts';
+import type { TlsKey } from '../../../peer/base/encryption/psk-tls.ts';
+import type { Access } from '../../../peer/base/encryption/sent-keys.ts';
+import { mayTellOf } from '../../../peer/base/named-by-strangers.ts';
+import { parseVersion, type Version } from '../../../peer/base/versions/version.ts';
+import type { PeerContent } from '../../../peer/content/peer-content.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { cardAt } from '../network-cards.ts';
+import { OfferError } from '../offer-error.ts';
+import {
+  answerOf,
+  decodeMessage,
+  encodeMessage,
+  type Message,
+  type Offer,
+  offeredAs,
+  type Report,
+} from '../offer-messages.ts';
+import type { Arrival, OfferRoute, SuppliedContent } from '../offer-route.ts';
+import { folderOfSender } from '../sender-folder.ts';
+import type { SendingPeer } from '../sending-peer.ts';
+import { pinnedTarget } from '../targets.ts';
+import type { Channel } from './channel.ts';
+import { ChannelError } from './channel-messages.ts';
+import { keyOfPass } from './proofs.ts';
+import { SenderTerms } from './sender-terms.ts';
+
+export interface ChannelRouteOptions {
+  /** Outlasts the channels. */
+  readonly scope: Scope;
+  readonly peer: SendingPeer;
+  /** The key for sending. Without one, each channel has a short code. */
+  readonly key: MemberKey | null;
+  /** The default download folder, an absolute path. */
+  readonly downloads: string;
+  /** `Receipt.machine`. */
+  readonly identity: string;
+  /** Receives each offer that arrives in a channel. */
+  readonly hear: (offer: Offer, route: OfferRoute) => void;
+}
+
+interface Opening {
+  readonly sender: PeerEndpoint;
+  readonly code: string | undefined;
+  readonly proof: Uint8Array;
+  readonly terms: SenderTerms;
+}
+
+export class ChannelRoute implements OfferRoute {
+  readonly isPrivate = true;
+  /** Nobody can replay a TLS connection. */
+  readonly isProven = true;
+  readonly code: string | undefined;
+  /** True once the channel has ended. */
+  isOver = false;
+  readonly #channel: Channel;
+  readonly #sender: PeerEndpoint;
+  readonly #options: ChannelRouteOptions;
+  /** Resolves without it if the channel has ended. */
+  readonly #secret = Promise.withResolvers<Uint8Array | 'ended'>();
+  /** That the sender knows the secret of the content. */
+  readonly #proof: Uint8Array;
+  readonly #terms: SenderTerms;
+  #sha1: string | undefined;
+  /** Anybody who has the content can pass its version on. */
+  #version: Version | undefined;
+  #pass: Uint8Array | undefined;
+  #access: { readonly content: PeerContent; readonly opened: Access } | undefined;
+  #hasAsked = false;
+  #hasJoined = false;
+
+  /** Reads what the sender proves before its first offer. @throws {ChannelError} */
+  static async open(
+    channel: Channel,
+    sender: PeerEndpoint,
+    code: string | undefined,
+    options: ChannelRouteOptions,
+  ): Promise<ChannelRoute> {
+    const { bytes: proof } = await channel.expect('proof');
+    const terms = new SenderTerms(await channel.expect('terms'), channel);
+    return new ChannelRoute(channel, { sender, code, proof, terms }, options);
+  }
+
+  private constructor(channel: Channel, { sender, code, proof, terms }: Opening, options: ChannelRouteOptions) {
+    this.#channel = channel;
+    this.#sender = sender;
+    this.code = code;
+    this.#proof = proof;
+    this.#terms = terms;
+    this.#options = options;
+  }
+
+  get host(): string {
+    return this.#channel.host;
+  }
+
+  /** @throws {ChannelError} when the channel ends */
+  async listen(): Promise<never> {
+    try {
+      for (;;) {
+        const message = await this.#channel.next();
+        if (message.kind === 'offer') this.#offered(decodeMessage(message.bytes));
+        else if (message.kind === 'pass') this.#pass ??= message.bytes;
+        else if (message.kind === 'secret') this.#secret.resolve(message.bytes);
+        else if (message.kind === 'peers') this.#introduced(message.peers, message.isNewcomer === true);
+      }
+    } finally {
+      this.isOver = true;
+      this.#secret.resolve('ended');
+      this.#access?.opened.release();
+    }
+  }
+
+  /** A sender that knows only the sha1, and not the secret, must not learn that the content is here. */
+  maySee({ sent }: PeerContent): boolean {
+    if (!sent) return false;
+    return timingSafeEqual(this.#proof, this.#channel.proofOf(sent.secret));
+  }
+
+  /** That holds for its original sender, and for a run that has admitted the peer before. */
+  maySupply(content: PeerContent): boolean {
+    return this.#terms.hasSigned(content) || this.#sharedKey(content) !== undefined;
+  }
+
+  arrivalOf(offer: Offer, chosen?: string): Arrival {
+    const { infoHash, name, size, from, mode } = offer;
+    const folder = chosen ?? join(this.#options.downloads, folderOfSender(from));
+    const version = this.#ownVersion;
+    const handOut = offer.handOut && Buffer.from(offer.handOut).toString('hex');
+    return {
+      mode,
+      isPrivate: true,
+      from,
+      wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
+      options: { folder, version },
+      sequence: this.#terms.hasSigned({ version }) ? offer.sequence : undefined,
+      continues: offer.continues?.map((each) => formatInfoHash(each)),
+      receipt: {
+        host: this.host,
+        machine: this.#options.identity,
+        handOut,
+        keepsEdits: mode === 'keep-edits',
+        replyTo: this.#replyTo(offer),
+      },
+      answer: this.#answerIn(offer),
+      maySee: (content) => this.maySee(content),
+      isInReach: (content) => chosen === undefined || content.folder === chosen,
+      isOriginOf: (content) => content.sent !== undefined && this.#terms.hasSigned(content),
+    };
+  }
+
+  async withAccess<Result>(arrival: Arrival, start: (arrival: Arrival) => Promise<Result>): Promise<Result> {
+    this.#askForPass();
+    const secret = await this.#secret.promise;
+    if (secret === 'ended') throw new OfferError('SENDER_GONE', 'the sender is gone; it must send again');
+    this.#requireProof();
+    const sent = { from: arrival.from, secret };
+    const started = await start({ ...arrival, options: { ...arrival.options, sent } });
+    this.#requireProof();
+    return started;
+  }
+
+  report(report: Report, supplied: SuppliedContent | undefined): void {
+    this.#channel.send({ kind: 'report', bytes: encodeMessage(report) });
+    if (supplied) this.#join(supplied);
+  }
+
+  /** The version that the sender has named, if it is one of the offered content. */
+  get #ownVersion(): Version | undefined {
+    const version = this.#version;
+    return version?.isPrivate && version.sha1 === this.#sha1 ? version : undefined;
+  }
+
+  /** The offered content, if the peer has it and the sender may know that. */
+  get #content(): PeerContent | undefined {
+    const content = this.#sha1 === undefined ? undefined : this.#options.peer.contents.get(this.#sha1);
+    return content && this.maySee(content) ? content : undefined;
+  }
+
+  #replyTo({ machine, addresses = [], cards }: Offer): string | undefined {
+    if (!machine) return undefined;
+    const { host } = this;
+    const card = cardAt({ addresses, cards }, host);
+    return pinnedTarget({ host, machine: Buffer.from(machine).toString('hex'), card });
+  }
+
+  #answerIn(offer: Offer): Arrival['answer'] {
+    const said = answerOf(offer);
+    return said && this.#options.peer.keys?.handOuts.beside(said.handOut).length ? said : undefined;
+  }
+
+  #requireProof(): void {
+    if (this.#content || !this.#options.peer.contents.get(this.#sha1!)) return;
+    throw new OfferError('NOT_AS_OFFERED', 'the sender has not proven that this is its content');
+  }
+
+  /** Returns the sender's key for the content, if it leads there already. */
+  #sharedKey(content: PeerContent): TlsKey | undefined {
+    return this.#options.peer.manager.sentKeys.keysOf(content).find((key) => this.#terms.isKeyOfRun(key));
+  }
+
+  #offered(offer: Message | undefined): void {
+    if (offer?.kind !== 'offer' || offer.isInvitation) return;
+    const sha1 = formatInfoHash(offer.infoHash);
+    const isFirst = this.#sha1 === undefined;
+    this.#sha1 ??= sha1;
+    if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
+    this.#version ??= offer.version && parseVersion(offer.version);
+    const content = this.#content;
+    // A new run shuts out the recipients of the last one, even before this machine has its pass.
+    if (isFirst && content && this.#terms.hasSigned(content) && !this.#sharedKey(content)) {
+      this.#options.peer.manager.sentKeys.expire(content);
+    }
+    this.#options.hear(offer, this);
+  }
+
+  #askForPass(): void {
+    if (this.#hasAsked) return;
+    this.#hasAsked = true;
+    this.#channel.send({ kind: 'accept' });
+  }
+
+  /** Lets this run's key lead to the content. @returns false as long as it does not */
+  #enter({ content, isSenderAccepted }: SuppliedContent): boolean {
+    if (this.#access?.content === content) return true;
+    const isComplete = content.state === 'seeding' || content.sharedPath !== undefined;
+    // Whoever chooses the key can download from here. Knowing the secret is not enough for that: a former recipient
+    // knows it too.
+    const mayChoose = this.#terms.hasSigned(content) || (isSenderAccepted && !isComplete);
+    const isShared = this.#sharedKey(content) !== undefined;
+    if (mayChoose || isShared) this.#askForPass();
+    const key = this.#pass && keyOfPass(this.#pass, content.infoHash);
+    if (!mayChoose || !key) return isShared;
+    this.#access?.opened.release();
+    this.#access = { content, opened: this.#options.peer.manager.sentKeys.open(content, key) };
+    return true;
+  }
+
+  /** Connects to the sender while something is missing, and asks for the other recipients. */
+  #join(supplied: SuppliedContent): void {
+    const { content } = supplied;
+    if (this.isOver || !this.#enter(supplied)) return;
+    if (content.state !== 'seeding' && content.state !== 'paused') this.#meet(content, [this.#sender]);
+    if (this.#hasJoined) return;
+    this.#hasJoined = true;
+    const tell = () => this.#channel.send({ kind: 'joined' });
+    if (content.download) tell();
+    else {
+      // Recipients that knew each other earlier would keep asking each other for the torrent, with a TLS handshake each
+      // time.
+      this.#channel.scope.defer(content.on(({ type }) => type === 'metainfo' && tell()));
+    }
+  }
+
+  #introduced(peers: readonly PeerEndpoint[], isNewcomer: boolean): void {
+    const { host } = this.#sender;
+    // A link-local address is on the link of the sender.
+    const zone = host.slice(withoutZone(host).length);
+    const allowed = peers
+      .filter((each) => mayTellOf(each, withoutZone(host)))
+      .map((each) => (each.host.startsWith('fe80:') ? { ...each, host: each.host + zone } : each));
+    if (!this.#content || !this.#hasJoined) return;
+    this.#meet(this.#content, allowed, !isNewcomer);
+  }
+
+  /** @param isDialing see `KnownPeer` */
+  #meet(content: PeerContent, peers: readonly PeerEndpoint[], isDialing = false): void {
+    for (const each of peers) this.#options.peer.discovery.neighbours?.admit(each);
+    // Earlier failures say nothing about this run.
+    content.addPeers(peers.map((each) => ({ ...each, isWaiting: true, isDialing })));
+  }
+}

@@ -1,0 +1,41 @@
+// The keys that lead to a sent content, and what the ends of a channel prove to each other. No proof is valid on
+// another channel.
+
+import { timingSafeEqual } from 'node:crypto';
+import { type TlsKey, tlsKey } from '../../../peer/base/encryption/psk-tls.ts';
+import { isSignedBy, type SigningKey } from '../../../runtime/ed25519.ts';
+import type { Channel } from './channel.ts';
+
+/**
+ * The key of one run of `send`. A sender chooses the pass, so the info-hash keeps it from taking the key of another
+ * content.
+ */
+export function keyOfPass(pass: Uint8Array, infoHash: Uint8Array): TlsKey {
+  return tlsKey(pass, 'sent pass', infoHash);
+}
+
+/** Shows that the sender has a key. */
+export function proofOfKey(channel: Channel, { psk }: TlsKey): Buffer {
+  return channel.proofOf(Buffer.concat([Buffer.from('sender'), psk]));
+}
+
+export function provesKey(proof: Uint8Array, channel: Channel, key: TlsKey): boolean {
+  return timingSafeEqual(proof, proofOfKey(channel, key));
+}
+
+/** Shows that this end has a signing key. For a sender, that is the key of the content's versions. */
+export function signChannel(channel: Channel, signer: SigningKey): Uint8Array {
+  return signer.sign(signedText(channel));
+}
+
+/** @param key 64 digits */
+export function hasSignedChannel(signature: Uint8Array, channel: Channel, key: string): boolean {
+  return isSignedBy(Buffer.from(key, 'hex'), signedText(channel), signature);
+}
+
+/** A sender's key also signs versions. */
+const CONTEXT = Buffer.from('swarmkeeper sender\0');
+
+function signedText(channel: Channel): Buffer {
+  return Buffer.concat([CONTEXT, channel.proofOf(CONTEXT)]);
+}

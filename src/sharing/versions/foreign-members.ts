@@ -1,0 +1,37 @@
+// The members of a key's swarm that speak another protocol. They exchange nothing, so the user must hear of them.
+
+import type { Clock } from '../../runtime/clock.ts';
+import { RecentMap } from '../../runtime/recent-map.ts';
+import type { ForeignState } from '../machines/members/member-messages.ts';
+import { MAX_LISTED_MACHINES } from './machine-list.ts';
+
+/** A member without a route tries again about every minute. */
+const FORGOTTEN_MS = 300_000;
+
+/** Anybody can claim any of this. */
+export interface ForeignMember extends ForeignState {
+  readonly host: string;
+}
+
+export class ForeignMembers {
+  readonly #clock: Clock;
+  readonly #byHost = new RecentMap<string, { member: ForeignMember; heardAtMs: number }>(MAX_LISTED_MACHINES);
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get all(): ForeignMember[] {
+    const recent = this.#byHost.values().filter(({ heardAtMs }) => this.#clock.now() - heardAtMs < FORGOTTEN_MS);
+    return Array.from(recent, ({ member }) => member);
+  }
+
+  add(member: ForeignMember): void {
+    this.#byHost.set(member.host, { member, heardAtMs: this.#clock.now() });
+  }
+
+  /** Call this when a member at this address speaks our protocol. */
+  forget(host: string): void {
+    this.#byHost.delete(host);
+  }
+}

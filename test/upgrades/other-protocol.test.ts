@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { entriesOf, readEntries, writeEntries } from '../../src/sharing/update/stage/testing/random-trees.ts';
-import { tileLook } from '../../web/src/peer/room/tile-words.ts';
+import { tileLook } from '../../web/src/peer/classroom/room/tile-words.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
 import { releaseOf } from './releases.ts';

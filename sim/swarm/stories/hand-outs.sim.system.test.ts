@@ -5,7 +5,7 @@ import { scaled } from '../../../src/runtime/testing/variants.ts';
 import { DAY_MS, EXAM, Exam, NOTICED_MS, offersOf } from './exam.ts';
 import { simulate } from './simulate.ts';
 
-const { collectionsNow } = await import('../../../src/sharing/items/collections-now.ts');
+const { collectionsNow } = await import('../../../src/sharing/classroom/collections-now.ts');
 const { countOf } = await import('../../../src/sharing/classroom/hand-in-counts.ts');
 
 const SOURCE = '/home/test';

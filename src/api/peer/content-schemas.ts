@@ -3,7 +3,6 @@
 import { z } from 'zod';
 import { PIECE_ACTIVE, PIECE_HERE } from '../../sharing/base/limits.ts';
 import { ContentSchema, ContentsSchema, Sha1Schema } from '../schemas.ts';
-import { DeliverySchema } from './delivery-schemas.ts';
 import {
   bytes,
   count,
@@ -15,7 +14,8 @@ import {
   StallSchema,
   text,
 } from './field-schemas.ts';
-import { FollowingSchema, VersionSchema } from './following-schemas.ts';
+import { FollowingSchema, VersionSchema } from './follow/following-schemas.ts';
+import { DeliverySchema } from './send/delivery-schemas.ts';
 
 /** Maximum number of peers, and of patterns, in a request. */
 const MAX_PEERS = 100;

@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { MAX_SAMPLES } from '../../sharing/base/limits.ts';
-import { CodesSchema } from './code-schemas.ts';
 import { bytes } from './field-schemas.ts';
+import { CodesSchema } from './send/code-schemas.ts';
 
 export const PeerIdentitySchema = z
   .object({ run: z.string().meta({ description: 'Differs each time that a peer starts' }) })

@@ -4,7 +4,7 @@
 import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isOnSmbShare } from '../../runtime/files/smb-share.ts';
-import { pathsOpenInOthers } from '../../sharing/update/switch/file-holders.ts';
+import { pathsOpenInOthers } from './file-holders.ts';
 import { FileError } from './file-layer.ts';
 
 /**

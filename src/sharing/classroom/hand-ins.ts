@@ -4,8 +4,8 @@
 
 import { isIncomplete } from '../../peer/base/lacks.ts';
 import { compareNames } from '../../runtime/text/name-order.ts';
+import { listedEntries } from '../base/listed-entries.ts';
 import type { ContentStatus } from '../base/peer-control.ts';
-import { listedEntries } from '../items/status/listed-entries.ts';
 import { absentIdOf } from '../machines/absent-id.ts';
 import { absentOf, type Likeness } from '../machines/machine-ids.ts';
 import { byMachine } from '../send/deliveries/logins.ts';

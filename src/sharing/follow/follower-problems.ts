@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
-import { databaseOf } from '../../peer/disk/database-files.ts';
+import { databaseOf } from '../../peer/disk/databases/database-files.ts';
 import { upgradeAdvice } from '../base/protocol.ts';
 import type { SourceProblem } from '../entries/version-source.ts';
 import { isCachePath } from '../update/stage/program-caches.ts';

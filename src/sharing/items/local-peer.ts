@@ -5,6 +5,7 @@ import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { ChunkPage } from '../../peer/store/database.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { isAway } from '../base/listed-entries.ts';
 import type {
   ContentHandle,
   ContentStatus,
@@ -43,7 +44,6 @@ import type { Hash } from './service/shares.ts';
 import { contentHandle, pathOf, sharedContent } from './status/completion.ts';
 import { ContentEvents } from './status/content-events.ts';
 import { rowsOf, rowsToRemove } from './status/entry-rows.ts';
-import { isAway } from './status/listed-entries.ts';
 import { StatusList, type StatusWatch } from './status/status-list.ts';
 
 /** News about trackers, clusters and the network. */

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import { databaseGuard } from '../../peer/disk/overwritten-databases.ts';
+import { databaseGuard } from '../../peer/disk/databases/overwritten-databases.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TestSite } from '../urls/testing/test-site.ts';
 import { UrlUser } from '../urls/testing/url-user.ts';

@@ -1,14 +1,14 @@
 import { useComputed } from '@preact/signals';
 import { Page } from '../components/page.tsx';
 import { Name } from '../components/text.tsx';
+import { ReceivedCard } from './classroom/hand-ins/received-card.tsx';
+import { RoomCard } from './classroom/room/room-card.tsx';
 import { DownloadsCard } from './downloads/downloads-card.tsx';
-import { AwaitedCard } from './following/awaited-card.tsx';
-import { ReceivedCard } from './hand-ins/received-card.tsx';
+import { AwaitedCard } from './follow/awaited-card.tsx';
 import { peer } from './live/peer-live.ts';
-import { IncomingCodesCard } from './offers/code-cards.tsx';
-import { OffersCard } from './offers/offers-card.tsx';
 import { ReachBanner } from './reach.tsx';
-import { RoomCard } from './room/room-card.tsx';
+import { IncomingCodesCard } from './send/offers/code-cards.tsx';
+import { OffersCard } from './send/offers/offers-card.tsx';
 import { StopButton } from './stop.tsx';
 
 /** Shows this machine's name, the waiting offers, what a pupil has received, the room, and the user's files. */

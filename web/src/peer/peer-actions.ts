@@ -4,8 +4,8 @@ import type { OfferView, PeerContentView, ShareView } from '../../../src/api/pee
 import { ApiFailure, authorization, send } from '../api/api-client.ts';
 import { toastError } from '../components/toasts.tsx';
 import { navigate } from '../routing/router.ts';
-import { offerOptions } from './deliveries/offer-options.ts';
 import type { UrlOptions } from './downloads/url-request.ts';
+import { offerOptions } from './send/deliveries/offer-options.ts';
 import type { DroppedFolder } from './share/dropped-files.ts';
 
 const CONTENTS = '/api/v1/contents';

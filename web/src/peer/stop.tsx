@@ -5,9 +5,9 @@ import { Card } from '../components/card.tsx';
 import { ConfirmDialog } from '../components/dialog.tsx';
 import { EmptyState } from '../components/empty-state.tsx';
 import { Page } from '../components/page.tsx';
-import { Undelivered } from './deliveries/undelivered.tsx';
 import { connection, peer } from './live/peer-live.ts';
 import { stopPeer } from './peer-actions.ts';
+import { Undelivered } from './send/deliveries/undelivered.tsx';
 
 const wasAsked = signal(false);
 

@@ -2,7 +2,7 @@
 
 import type { Scope } from '../../../runtime/scope.ts';
 import type { Confirm } from '../../../sharing/base/peer-control.ts';
-import type { CodesView } from '../code-schemas.ts';
+import type { CodesView } from '../send/code-schemas.ts';
 
 const LOOK_MS = 200;
 

@@ -38,12 +38,14 @@ import { contentHandle, sharedContent } from '../../../sharing/items/status/comp
 import { ContentEvents } from '../../../sharing/items/status/content-events.ts';
 import { delivery } from '../../../sharing/send/deliveries/delivery-wait.ts';
 import { needsKeyError } from '../../../sharing/send/deliveries/needs-key.ts';
-import type { CodesView } from '../code-schemas.ts';
-import { HandInsSchema, type HandInsView } from '../delivery-schemas.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
-import { AwaitedNameSchema, AwaitedNamesSchema, type AwaitedNameView, FollowersSchema } from '../following-schemas.ts';
+import {
+  AwaitedNameSchema,
+  AwaitedNamesSchema,
+  type AwaitedNameView,
+  FollowersSchema,
+} from '../follow/following-schemas.ts';
 import { LinkSchema, type LinkView } from '../links/link-schemas.ts';
-import { NearbyMachinesSchema, OwnTargetsSchema } from '../machine-schemas.ts';
 import {
   AddedContentSchema,
   MachinesSchema,
@@ -58,6 +60,9 @@ import {
   ShareSchema,
   StallReplySchema,
 } from '../peer-schemas.ts';
+import type { CodesView } from '../send/code-schemas.ts';
+import { HandInsSchema, type HandInsView } from '../send/delivery-schemas.ts';
+import { NearbyMachinesSchema, OwnTargetsSchema } from '../send/machine-schemas.ts';
 import { answerCodes } from './answer-codes.ts';
 import { type Asking, type PeerConnection, parsed } from './peer-connection.ts';
 

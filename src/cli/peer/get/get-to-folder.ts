@@ -14,7 +14,7 @@ import { CommandError } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import { watchedTerminal } from '../../terminal/output.ts';
 import { allOrReport, tellFailure } from '../all-or-report.ts';
-import type { FollowingView } from '../following/following-view.ts';
+import type { FollowingView } from '../follow/following-view.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerSettings } from '../peer-settings.ts';
 import { itOrThem } from '../view/in-the-way-lines.ts';
@@ -68,7 +68,7 @@ async function getAll(
 ): Promise<void> {
   const stop = new AbortController();
   void signalled.then(() => stop.abort());
-  const { FollowingView } = options.follow ? await import('../following/following-view.ts') : {};
+  const { FollowingView } = options.follow ? await import('../follow/following-view.ts') : {};
   const versions = FollowingView && new FollowingView(peer, view, { json: options.json === true, isAwaited: true });
   let failure: Error | undefined;
   // The state does not tell: a content of which --files matches nothing lacks nothing either.

@@ -5,8 +5,6 @@ import { join, resolve } from 'node:path';
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { machineFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
 import { runningCommands } from '../../../sharing/base/data-folder/running-commands.ts';
-import type { ContentStatus, PeerControl } from '../../../sharing/base/peer-control.ts';
-import { endsTheWait, hasFailed, isGone, pathOf } from '../../../sharing/items/status/completion.ts';
 import {
   entriesNamed,
   isAway,
@@ -14,7 +12,9 @@ import {
   type ListedEntry,
   onlyContent,
   presentVersions,
-} from '../../../sharing/items/status/listed-entries.ts';
+} from '../../../sharing/base/listed-entries.ts';
+import type { ContentStatus, PeerControl } from '../../../sharing/base/peer-control.ts';
+import { endsTheWait, hasFailed, isGone, pathOf } from '../../../sharing/items/status/completion.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';

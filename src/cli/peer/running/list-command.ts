@@ -2,17 +2,17 @@
 
 import { join } from 'node:path';
 import { findPeer, requirePeer } from '../../../api/peer/client/find-peer.ts';
-import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
+import type { AwaitedNameView } from '../../../api/peer/follow/following-schemas.ts';
 import { machineFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
 import { type RunningCommand, runningCommands } from '../../../sharing/base/data-folder/running-commands.ts';
+import { isAway, listedEntries, presentVersions, withCopies } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { isIncomplete, lacksInWords } from '../../../sharing/items/share/left-out.ts';
 import { endsTheWait, hasFailed, isGone, pathOf, wantsNothing } from '../../../sharing/items/status/completion.ts';
-import { isAway, listedEntries, presentVersions, withCopies } from '../../../sharing/items/status/listed-entries.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines, tableRoom, unlessEmpty } from '../../terminal/table.ts';
 import { canBeCopied } from '../../terminal/text-width.ts';
-import { busyLines, followingLines, followingState } from '../following/listed-following.ts';
+import { busyLines, followingLines, followingState } from '../follow/listed-following.ts';
 import { deliveryCount, deliveryLines, deliveryState, handInLines } from '../send/delivery-lines.ts';
 import { shortSha1 } from '../short-sha1.ts';
 import { keptNews } from '../view/kept-lines.ts';

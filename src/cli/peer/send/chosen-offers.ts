@@ -1,8 +1,8 @@
 import type { OfferView } from '../../../api/peer/peer-schemas.ts';
 import { nearestName } from '../../../runtime/text/nearest-name.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import { isStartOfSha1 } from '../../../sharing/base/listed-entries.ts';
 import { isCalled } from '../../../sharing/items/machine-names.ts';
-import { isStartOfSha1 } from '../../../sharing/items/status/listed-entries.ts';
 import { CommandError } from '../../command-error.ts';
 import { shortSha1 } from '../short-sha1.ts';
 

@@ -4,7 +4,7 @@ import { isIncomplete } from '../../../sharing/items/share/left-out.ts';
 import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
-import { FollowingNews } from '../following/following-news.ts';
+import { FollowingNews } from '../follow/following-news.ts';
 import { incomingLine, offerLine, replacedFiles } from '../send/offer-lines.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';

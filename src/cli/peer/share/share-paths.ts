@@ -14,11 +14,11 @@ import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { peerFolder, realFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
+import { withCopies } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus, Delivery, LeftOut, SharedContent } from '../../../sharing/base/peer-control.ts';
 import { withWebSeed } from '../../../sharing/items/files/served-content.ts';
 import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
 import { pathOf } from '../../../sharing/items/status/completion.ts';
-import { withCopies } from '../../../sharing/items/status/listed-entries.ts';
 import { DeliveryTries, type TryOptions } from '../../../sharing/send/deliveries/delivery-tries.ts';
 import { CommandError } from '../../command-error.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
@@ -281,7 +281,7 @@ function torrentPath(sha1: string, { torrents, data }: ShareOptions): string {
  * old ones.
  */
 async function showVersions(peer: LocalPeer, view: TransferView, options: ShareOptions) {
-  const { FollowingView } = await import('../following/following-view.ts');
+  const { FollowingView } = await import('../follow/following-view.ts');
   const isOurs = options.torrents === undefined;
   const last = new Map<string, string>();
   const published = ({ sha1, name, size, following }: ContentStatus) => {

@@ -1,5 +1,5 @@
+import { isAway } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus, PeerEvent, Stall } from '../../../sharing/base/peer-control.ts';
-import { isAway } from '../../../sharing/items/status/listed-entries.ts';
 
 interface Output {
   say(lines: readonly string[], json: object): void;

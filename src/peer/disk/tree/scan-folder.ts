@@ -20,7 +20,7 @@ import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../
 import { isOnSmbShare } from '../../../runtime/files/smb-share.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../../base/manifest/manifest.ts';
-import { isScratchFile } from '../database-files.ts';
+import { isScratchFile } from '../databases/database-files.ts';
 import { isDeletedName } from '../deleted-names.ts';
 import { LOCAL_PATHS } from '../local-paths.ts';
 import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';

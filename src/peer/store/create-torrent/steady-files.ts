@@ -2,7 +2,7 @@
 // files that have changed. Once a version is offered, no try takes new bytes: a later edit may be private.
 
 import { Scope } from '../../../runtime/scope.ts';
-import { companionsOf, databaseOf } from '../../disk/database-files.ts';
+import { companionsOf, databaseOf } from '../../disk/databases/database-files.ts';
 import { differentFiles, type FoundFile, fileIn, withFiles } from '../../disk/tree/found-files.ts';
 import { findSource, type ScanOptions, type Source, SourceError } from './source-files.ts';
 

@@ -1,5 +1,5 @@
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
-import { companionsOf, databaseOf } from '../../disk/database-files.ts';
+import { companionsOf, databaseOf } from '../../disk/databases/database-files.ts';
 import { FileError, type FileState, isSameState } from '../../disk/file-layer.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 import type { StoreFiles } from './file-edits.ts';

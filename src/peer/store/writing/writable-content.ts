@@ -247,7 +247,7 @@ export class WritableContent {
       const index = info.files.indexOf(relative(files.folder, fullPath).replaceAll(sep, '/'));
       return index !== undefined && !store.unwanted.has(index);
     };
-    const { databaseGuard } = await import('../../disk/overwritten-databases.ts');
+    const { databaseGuard } = await import('../../disk/databases/overwritten-databases.ts');
     files.beforeReplacing = await databaseGuard(isDownloaded);
   }
 

@@ -4,11 +4,11 @@
 import { readFileSync, readlinkSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { basename, join, sep } from 'node:path';
+import { descriptors } from '../../../peer/disk/file-holders.ts';
 import { orNothing } from '../../../peer/disk/system-errors.ts';
 import { fileIn } from '../../../peer/disk/tree/found-files.ts';
 import type { Source } from '../../../peer/disk/tree/source.ts';
 import type { Clock } from '../../../runtime/clock.ts';
-import { descriptors } from '../../update/switch/file-holders.ts';
 
 /** `/proc` is in memory, so it is read without threads, for this long at a time. */
 const SLICE_MS = 5;

@@ -3,7 +3,7 @@
 
 import { type BigIntStats, lstatSync } from 'node:fs';
 import { join } from 'node:path';
-import { isScratchFile } from '../../../peer/disk/database-files.ts';
+import { isScratchFile } from '../../../peer/disk/databases/database-files.ts';
 import { stateOf } from '../../../peer/disk/file-identity.ts';
 import { isSameState } from '../../../peer/disk/file-layer.ts';
 import { orNothing } from '../../../peer/disk/system-errors.ts';

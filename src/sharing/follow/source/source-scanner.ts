@@ -2,7 +2,7 @@
 // slow full scan finds the rest.
 
 import { basename, join } from 'node:path';
-import { databaseOf } from '../../../peer/disk/database-files.ts';
+import { databaseOf } from '../../../peer/disk/databases/database-files.ts';
 import { differentFiles } from '../../../peer/disk/tree/found-files.ts';
 import { IGNORE_FILE, ignoreRules } from '../../../peer/disk/tree/ignore-rules.ts';
 import type { ScanChoices, Source } from '../../../peer/disk/tree/source.ts';

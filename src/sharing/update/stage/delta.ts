@@ -10,7 +10,7 @@ import {
 import type { FileTable } from '../../../bittorrent/files/file-table.ts';
 import { type ContentInfo, PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
 import { Bitfield } from '../../../peer/base/bitfield.ts';
-import { databaseOf, mayBeCompanion } from '../../../peer/disk/database-files.ts';
+import { databaseOf, mayBeCompanion } from '../../../peer/disk/databases/database-files.ts';
 import { withParents } from '../../../peer/disk/slashed-paths.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';

@@ -1,5 +1,5 @@
 import { type BigIntStats, readSync } from 'node:fs';
-import { isCompanion, presentCompanions } from '../../../peer/disk/database-files.ts';
+import { isCompanion, presentCompanions } from '../../../peer/disk/databases/database-files.ts';
 import { identityOf, stateOf } from '../../../peer/disk/file-identity.ts';
 import { type FileState, haveSameTimes } from '../../../peer/disk/file-layer.ts';
 import type { IsHole } from '../../../peer/disk/holes.ts';

@@ -1,4 +1,4 @@
-import { companionsOf, databaseOf, isScratchFile } from '../../../peer/disk/database-files.ts';
+import { companionsOf, databaseOf, isScratchFile } from '../../../peer/disk/databases/database-files.ts';
 import type { LiveFiles } from './live-files.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';

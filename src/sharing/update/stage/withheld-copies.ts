@@ -4,7 +4,7 @@
 
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { databaseOf } from '../../../peer/disk/database-files.ts';
+import { databaseOf } from '../../../peer/disk/databases/database-files.ts';
 import { FOLDER_MARK, linkMark, look } from '../../../peer/disk/real-tree.ts';
 import { withParents } from '../../../peer/disk/slashed-paths.ts';
 import { orNothing } from '../../../peer/disk/system-errors.ts';

@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto';
 import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { databaseOf, presentCompanions } from '../../../peer/disk/database-files.ts';
+import { databaseOf, presentCompanions } from '../../../peer/disk/databases/database-files.ts';
+import { mayBeDatabase, requireMovable } from '../../../peer/disk/databases/open-databases.ts';
 import { fileOpen } from '../../../peer/disk/open-files.ts';
 import {
   isSameEntry,
@@ -21,7 +22,6 @@ import type { KeptFiles } from '../work-folders/kept-files.ts';
 import { hasMark, markedEntry, withoutStamp } from '../work-folders/stamps.ts';
 import type { WorkDisks } from '../work-folders/work-disks.ts';
 import type { ArrivingFile, Change, Displaced, TouchedFile } from './change.ts';
-import { mayBeDatabase, requireMovable } from './open-databases.ts';
 
 // Changes a tree entry by entry. Nothing in the tree is deleted or overwritten. The user's work is renamed where it is. An entry of the
 // old version moves to the work folder, and is judged there again, so that an edit in the last moment returns too.

@@ -1,6 +1,6 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
-import { companionsOf } from '../../../peer/disk/database-files.ts';
+import { companionsOf } from '../../../peer/disk/databases/database-files.ts';
 import { look, type RealTree, whileUnlocked } from '../../../peer/disk/real-tree.ts';
 import { parentOf } from '../../../peer/disk/slashed-paths.ts';
 import { orNothing } from '../../../peer/disk/system-errors.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FollowingView } from '../../../../src/api/peer/following-schemas.ts';
+import type { FollowingView } from '../../../../src/api/peer/follow/following-schemas.ts';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import {
   amountOf,

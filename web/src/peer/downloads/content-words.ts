@@ -6,8 +6,8 @@ import type { Look } from '../../components/badge.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
-import { deliveryLook, isPending } from '../deliveries/delivery-words.ts';
-import { followingLook, problemOf } from '../following/following-words.ts';
+import { followingLook, problemOf } from '../follow/following-words.ts';
+import { deliveryLook, isPending } from '../send/deliveries/delivery-words.ts';
 import { hasEdits } from './edit-words.ts';
 import { lacksTorrent, urlLook } from './url-words.ts';
 

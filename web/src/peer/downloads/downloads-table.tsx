@@ -10,10 +10,10 @@ import { Name, RelativeTime } from '../../components/text.tsx';
 import { formatRate } from '../../formatting/bytes.ts';
 import { formatPercent, formatPlural } from '../../formatting/numbers.ts';
 import { navigate } from '../../routing/router.ts';
-import { countText } from '../deliveries/delivery-words.ts';
-import { versionText } from '../following/following-words.ts';
-import { WhoHasIt } from '../machines/who-has-it.tsx';
+import { versionText } from '../follow/following-words.ts';
 import { pause, restore, resume } from '../peer-actions.ts';
+import { countText } from '../send/deliveries/delivery-words.ts';
+import { WhoHasIt } from '../send/machines/who-has-it.tsx';
 import {
   amountOf,
   isCorrected,

@@ -9,9 +9,9 @@ import { CheckBox } from '../../components/field.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
-import { Undelivered } from '../deliveries/undelivered.tsx';
 import { peer } from '../live/peer-live.ts';
 import { pause, remove } from '../peer-actions.ts';
+import { Undelivered } from '../send/deliveries/undelivered.tsx';
 import { RemovalFiles } from './removal-files.tsx';
 
 /** Number of names that each list shows at first. */

@@ -2,7 +2,7 @@
 
 import type { ReadonlySignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import type { NearbyMachinesView } from '../../../../src/api/peer/machine-schemas.ts';
+import type { NearbyMachinesView } from '../../../../src/api/peer/send/machine-schemas.ts';
 import { getJson } from '../../api/api-client.ts';
 import { type Resource, useResource } from '../../api/use-resource.ts';
 import { peer } from './peer-live.ts';

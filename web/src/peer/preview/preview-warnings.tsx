@@ -3,8 +3,8 @@
 import type { PreviewView } from '../../../../src/api/peer/preview-schemas.ts';
 import { Banner } from '../../components/banner.tsx';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
+import { onlyReceives } from '../classroom/hand-ins/received-items.ts';
 import { lastName } from '../downloads/edit-words.ts';
-import { onlyReceives } from '../hand-ins/received-items.ts';
 import { peer } from '../live/peer-live.ts';
 import { countOf, type TreeNode } from './file-tree.ts';
 import type { Paths, Selection } from './selection.ts';

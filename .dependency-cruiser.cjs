@@ -64,6 +64,7 @@ const allInLayers = (folder, ...entryPoints) => ({
   to: { path: layer(folder), pathNot: [layer(`${folder}/(${LAYERS[folder].join('|')})`), ...entryPoints] },
 });
 
+const CLIENT = '^src/peer/client\\.ts$';
 const TRACKER_ENTRY_POINTS = '^src/tracker/(tracker|start-tracker)\\.ts$';
 
 module.exports = {
@@ -129,7 +130,13 @@ module.exports = {
       to: { path: '^src/sharing/items/peer\\.ts$' },
     },
     ...Object.entries(LAYERS).flatMap(layerRules),
-    allInLayers('peer'),
+    allInLayers('peer', CLIENT),
+    {
+      name: 'peer-layers-do-not-import-the-client',
+      severity: 'error',
+      from: { path: layer('peer') },
+      to: { path: CLIENT },
+    },
     allInLayers('sharing'),
     allInLayers('tracker', TRACKER_ENTRY_POINTS),
     // The DB Manager stands beside the way of an announce.

@@ -8,10 +8,10 @@ import type { MemberKey } from '../../src/cluster/transport/member-key.ts';
 import { InProcessMachine } from '../../src/peer/store/testing/in-process-machine.ts';
 import { Logger, SILENT } from '../../src/runtime/logger.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { pathOf } from '../../src/sharing/base/listed-entries.ts';
 import type { LocalPeer } from '../../src/sharing/items/local-peer.ts';
 import { openPeer } from '../../src/sharing/items/open-peer.ts';
 import type { PeerService } from '../../src/sharing/items/service/peer-service.ts';
-import { pathOf } from '../../src/sharing/items/status/completion.ts';
 import { confirmEveryCode } from '../../src/sharing/items/testing/confirm-codes.ts';
 import { testNetwork } from '../harness/test-network.ts';
 

@@ -5,7 +5,7 @@ import { scaled } from '../../../src/runtime/testing/variants.ts';
 import { DAY_MS, EXAM, Exam, NOTICED_MS, offersOf } from './exam.ts';
 import { simulate } from './simulate.ts';
 
-const { collectionsNow } = await import('../../../src/sharing/classroom/collections-now.ts');
+const { collectionsOf } = await import('../../../src/sharing/classroom/hand-ins.ts');
 const { countOf } = await import('../../../src/sharing/classroom/hand-in-counts.ts');
 
 const SOURCE = '/home/test';
@@ -29,7 +29,10 @@ async function lesson(lab, options?) {
       shares.begin(path, { to: [to], keepEdits: true, keepOthers: true, ...choices });
     await settle(await from.call(begin), from === teacher ? anna : teacher);
   };
-  const collections = () => teacher.peek((peer, service) => collectionsNow(peer, service).ofHandOuts.map(countOf));
+  const collections = () =>
+    teacher.peek(({ classroom, contents }, { offers }) =>
+      collectionsOf(classroom.facts({ contents, offers })).ofHandOuts.map(countOf),
+    );
   return {
     exam,
     teacher,

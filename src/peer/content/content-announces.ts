@@ -1,6 +1,6 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import type { PathKeys } from '../../sharing/versions/signing/path-keys.ts';
+import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus } from '../discovery/announcement.ts';
 import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
 import type { PresentNetworks } from '../discovery/network/present-networks.ts';
@@ -26,6 +26,23 @@ export interface PrivacyGuard {
   noteArrived(place: Place): void;
 }
 
+/** Signs what the cluster learns of the user's own files (../../bittorrent/publication.ts). */
+export interface Publications {
+  of(content: PublishedContent): Uint8Array | undefined;
+  /** See `AnnouncedContent.fallbackPublication`. @param isNew true if it was shared in this run */
+  fallbackOf(content: PublishedContent, isNew: boolean): Uint8Array | undefined;
+}
+
+export interface PublishedContent {
+  readonly scope: Scope;
+  readonly infoHash: Uint8Array;
+  /** Both are undefined for a download. */
+  readonly sharedPath: string | undefined;
+  readonly sharedAt: number | undefined;
+  /** Undefined if it was stored without one. */
+  readonly version: Version | undefined;
+}
+
 /** What all contents of a peer use to find other peers, and to be found. */
 export interface PeerSources extends AnnounceTargets {
   readonly guard?: PrivacyGuard | undefined;
@@ -33,7 +50,7 @@ export interface PeerSources extends AnnounceTargets {
   readonly networks?: Pick<PresentNetworks, 'audience'> | undefined;
   /** True if the user has named the instances of the cluster. They then count like a content's own trackers. */
   readonly isTrackerNamed?: boolean | undefined;
-  readonly pathKeys?: PathKeys | undefined;
+  readonly publications?: Publications | undefined;
   /** Receives each warning of a tracker once. */
   readonly warned?: (content: Pick<AnnouncingContent, 'sha1' | 'name'>, message: string) => void;
 }

@@ -12,7 +12,6 @@ import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
 import { isOnLink } from '../../net/nearby.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { fallbackPublicationOf, publicationOf } from '../../sharing/versions/signing/publications.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
@@ -262,12 +261,12 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
 
   /** Undefined for a downloaded content. */
   get publication(): Uint8Array | undefined {
-    this.#publication ??= publicationOf(this, this.#sources.pathKeys);
+    this.#publication ??= this.#sources.publications?.of(this);
     return this.#publication;
   }
 
   get fallbackPublication(): Uint8Array | undefined {
-    return fallbackPublicationOf(this, this.#sources.pathKeys, this.#options.sharedMs !== undefined);
+    return this.#sources.publications?.fallbackOf(this, this.#options.sharedMs !== undefined);
   }
 
   /** Undefined if it comes from other clients, and until a peer has named it. */

@@ -17,7 +17,6 @@ for (const stayMs of [0, 300, 20_000]) {
     const content = new AnnouncedTestContent(1, { name: 'film', current: COMPLETE });
     const tiers = [['udp://192.0.2.9:1'], ['udp://tracker.invalid:1'], ['http://192.0.2.9/announce']];
     new AnnouncingEverywhere(content, { ...discovery, tiers }, content);
-    for (const meeting of discovery.meetings) meeting.wait(2, () => true);
     const { directory } = discovery;
     const searches = Promise.allSettled([directory.find('film'), directory.find('other'), directory.nearbyNames()]);
     await network.pass(stayMs);

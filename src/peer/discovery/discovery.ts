@@ -1,8 +1,5 @@
 import { isLoopback } from '../../net/address.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { mdnsMeeting } from '../../sharing/machines/meetings/mdns-meeting.ts';
-import type { Meeting } from '../../sharing/machines/meetings/meeting.ts';
-import { trackerMeeting } from '../../sharing/machines/meetings/tracker-meeting.ts';
 import type { PeerTransport } from '../base/transport/peer-transport.ts';
 import type { LinkEvent } from './cluster/cluster-link.ts';
 import type { ClusterLookup } from './cluster/cluster-sockets.ts';
@@ -30,7 +27,7 @@ export interface DiscoveryOptions {
   readonly chosenName?: string | undefined;
 }
 
-/** All the ways in which one peer finds contents, peers and machines, on one `Network`. */
+/** All the ways in which one peer finds contents and peers, on one `Network`. */
 export class Discovery {
   readonly network: Network;
   readonly networks: PresentNetworks;
@@ -39,8 +36,6 @@ export class Discovery {
   readonly neighbours: Neighbourhood | undefined;
   readonly trackers: TrackerClient;
   readonly directory: Directory;
-  /** How machines are found, besides the multicast group for calls. */
-  readonly meetings: readonly Meeting[];
   /** The given transport. Connecting through this one lets the peer explain a firewall. */
   readonly transport: PeerTransport;
 
@@ -67,8 +62,6 @@ export class Discovery {
       onEvent,
       network.scope,
     );
-    const nearby = this.neighbours ? [mdnsMeeting(network, this.neighbours.roster)] : [];
-    this.meetings = [...nearby, trackerMeeting(this.cluster, network)];
   }
 
   /** Tells all trackers that this peer leaves, which takes a few seconds at most. Can be called twice. */

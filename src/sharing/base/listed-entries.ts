@@ -1,8 +1,7 @@
 // A peer lists one status for each content, and its user thinks of files and folders. This groups the statuses into
 // entries, and finds the entry that the user names. It needs only the list, so it works for a peer in any process.
 
-import { dirname, resolve } from 'node:path';
-import { pathOf } from '../items/status/completion.ts';
+import { dirname, join, resolve } from 'node:path';
 import type { ContentStatus } from './peer-control.ts';
 
 /** A shorter text is more likely a mistyped name than the beginning of a sha1 or an ID. */
@@ -91,4 +90,9 @@ function replaces({ sha1, update }: ContentStatus, earlier: ContentStatus): bool
 /** Returns whether an item or its delivery waits, because the user has added it in another network. */
 export function isAway({ stall }: Pick<ContentStatus, 'stall'>): boolean {
   return stall?.code === 'OTHER_NETWORK';
+}
+
+/** Returns where the file or folder of a content is, or will probably be. */
+export function pathOf({ folder, savedAs, name, sha1 }: ContentStatus): string {
+  return join(folder, savedAs ?? name ?? sha1);
 }

@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { type Lack, lacksInWords } from '../../peer/base/lacks.ts';
 import { REPLACED_ENDING } from '../../peer/disk/replaced-names.ts';
-import { pathOf } from '../items/status/completion.ts';
+import { pathOf } from '../base/listed-entries.ts';
 import { type Answerer, type Collection, type HandInState, hasArrived, stateOf } from './hand-ins.ts';
 
 /** `HandInCountSchema` describes the fields. */

@@ -3,10 +3,10 @@
 import { shownName } from '../../runtime/text/visible-text.ts';
 import { mayExist } from '../base/may-exist.ts';
 import { PeerError, unknownContent } from '../base/peer-error.ts';
-import type { Peer } from '../items/peer.ts';
 import { isAt } from '../machines/machine-ids.ts';
 import type { Deliveries } from '../send/deliveries/deliveries.ts';
 import type { KnownMachine } from '../send/machine-table.ts';
+import type { SendingPeer } from '../send/sending-peer.ts';
 import { pinnedTarget } from '../send/targets.ts';
 
 /**
@@ -15,7 +15,7 @@ import { pinnedTarget } from '../send/targets.ts';
  * @throws {PeerError} NOT_FOUND, NOT_RECEIVED, NOT_COMPLETE, NO_SENDER
  */
 export async function planToHandIn(
-  { paths }: Peer,
+  { paths }: SendingPeer,
   deliveries: Deliveries,
   id: string,
 ): Promise<{ path: string; to: string[] }> {

@@ -5,7 +5,7 @@ import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { ChunkPage } from '../../peer/store/database.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { isAway } from '../base/listed-entries.ts';
+import { isAway, pathOf } from '../base/listed-entries.ts';
 import type {
   ContentHandle,
   ContentStatus,
@@ -26,8 +26,8 @@ import type {
   Stall,
 } from '../base/peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../base/peer-error.ts';
-import type { HandOutChoices } from '../classroom/delivered-hand-outs.ts';
-import { type Confirming, Deliveries } from '../send/deliveries/deliveries.ts';
+import { Classroom } from '../classroom/classroom.ts';
+import { type Confirming, Deliveries, type HandOutChoices } from '../send/deliveries/deliveries.ts';
 import { modeFrom } from '../send/deliveries/delivery-request.ts';
 import type { TryOptions } from '../send/deliveries/delivery-tries.ts';
 import { delivery } from '../send/deliveries/delivery-wait.ts';
@@ -41,7 +41,7 @@ import type { Peer, PeerNotice } from './peer.ts';
 import type { Leaving, RemovalPlan } from './removal.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
-import { contentHandle, pathOf, sharedContent } from './status/completion.ts';
+import { contentHandle, sharedContent } from './status/completion.ts';
 import { ContentEvents } from './status/content-events.ts';
 import { rowsOf, rowsToRemove } from './status/entry-rows.ts';
 import { StatusList, type StatusWatch } from './status/status-list.ts';
@@ -72,6 +72,7 @@ export type LocalSendOptions = SendOptions & TryOptions & Confirming & Pick<Hand
 
 export class LocalPeer implements PeerControl {
   readonly deliveries: Deliveries;
+  readonly classroom: Classroom;
   readonly awaited: AwaitedNames;
   readonly #memory: UserMemory | undefined;
   readonly #peer: Peer;
@@ -90,6 +91,7 @@ export class LocalPeer implements PeerControl {
     this.#options = options;
     this.#scope = peer.scope.child();
     this.deliveries = new Deliveries(peer, options);
+    this.classroom = new Classroom(peer, this.deliveries);
     this.#statuses = new StatusList(peer, this.deliveries, () => this.#web);
     this.awaited = new AwaitedNames(this, peer.paths.entries, this.#scope);
     this.#memory =
@@ -441,7 +443,7 @@ export class LocalPeer implements PeerControl {
 
   async #remove(sha1: string, deletesFiles: boolean): Promise<void> {
     if (this.#webStatus(sha1)) return await this.#web!.remove(sha1, deletesFiles);
-    await this.deliveries.handOuts.end(sha1, () => this.#peer.paths.remove(sha1, deletesFiles));
+    await this.classroom.end(sha1, () => this.#peer.paths.remove(sha1, deletesFiles));
     await this.deliveries.drained(sha1);
   }
 

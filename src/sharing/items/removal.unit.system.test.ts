@@ -8,12 +8,12 @@ import { type TestContext, test } from 'node:test';
 import { KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
 import { readMemberKey } from '../../cluster/transport/read-member-key.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { pathOf } from '../base/listed-entries.ts';
 import { openForDisguisedEdit } from '../update/stage/testing/disguised-edit.ts';
 import { lessonUsers } from '../update/testing/lesson-users.ts';
 import { TestSite } from '../urls/testing/test-site.ts';
 import { UrlUser } from '../urls/testing/url-user.ts';
 import type { LocalPeer } from './local-peer.ts';
-import { pathOf } from './status/completion.ts';
 import { HOST, Room } from './testing/room.ts';
 
 const KEY = readMemberKey(undefined, { [KEY_VARIABLE]: randomBytes(32).toString('hex') })!;

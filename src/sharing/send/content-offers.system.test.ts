@@ -40,7 +40,8 @@ test('a machine that receives nothing is noticed', async (t) => {
     peer: {
       scope,
       port: 2,
-      discovery: { ...common.discovery, networks: { around: () => ({ ids: [] }) } },
+      machineDiscovery: common.discovery,
+      discovery: { network, networks: { around: () => ({ ids: [] }) } },
       contents: { all: [], get: () => undefined, download: () => new Promise(() => {}) },
     },
     machine: { name: 'pc-7', labels: [], folder: 'data' },

@@ -18,7 +18,7 @@ async function liar(t: TestContext, key: MemberKey | null) {
   const [sender, teacher] = await Promise.all(['sender', 'teacher'].map((each) => room.machine(each, key)));
   const offers = await ContentOffers.open({
     scope: sender.peer.scope,
-    discovery: sender.peer.discovery,
+    discovery: sender.peer.machineDiscovery,
     key,
     port: sender.peer.port,
   });

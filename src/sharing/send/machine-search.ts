@@ -4,13 +4,12 @@
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { afterInput } from '../../peer/base/after-input.ts';
-import type { Discovery } from '../../peer/discovery/discovery.ts';
 import type { Sockets } from '../../peer/discovery/network/network.ts';
 import type { RequestSocket } from '../../peer/discovery/network/request-socket.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { MAX_MACHINES } from '../machines/machine-ids.ts';
-import type { Seeking } from '../machines/meetings/meeting.ts';
+import type { MachineDiscovery, Seeking } from '../machines/meetings/meeting.ts';
 import { type KnownMachine, MachineTable, type MachineTableOptions } from './machine-table.ts';
 import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
@@ -36,7 +35,7 @@ const MAX_MET = 1_000;
 export interface MachineSearchOptions extends Pick<MachineTableOptions, 'tracker'> {
   /** The sockets close with it. */
   readonly scope: Scope;
-  readonly discovery: Pick<Discovery, 'network' | 'meetings' | 'neighbours'>;
+  readonly discovery: MachineDiscovery;
   /** With a key, only machines that have it receive the offers, and they start without asking their users. */
   readonly key: MemberKey | null;
   /** This peer's port for other peers. */

@@ -5,7 +5,6 @@ import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { addressKind } from '../../net/address-kind.ts';
 import { installedMacs } from '../../net/installed-macs.ts';
-import type { Discovery } from '../../peer/discovery/discovery.ts';
 import type { Network } from '../../peer/discovery/network/network.ts';
 import type { RequestSocket } from '../../peer/discovery/network/request-socket.ts';
 import { programVersion } from '../../runtime/program-version.ts';
@@ -13,7 +12,7 @@ import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { PROTOCOL } from '../base/protocol.ts';
-import type { Knock } from '../machines/meetings/meeting.ts';
+import type { Knock, MachineDiscovery } from '../machines/meetings/meeting.ts';
 import { ownCards } from './network-cards.ts';
 import { identityOf, keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import {
@@ -54,7 +53,7 @@ export interface OwnMachine extends Named {
 export interface OfferListenerOptions {
   /** It listens until this closes. */
   readonly scope: Scope;
-  readonly discovery: Pick<Discovery, 'network' | 'meetings'>;
+  readonly discovery: MachineDiscovery;
   readonly key: MemberKey | null;
   readonly machine: OwnMachine;
   /** Returns the name and the labels that it answers to now. Default: those of `machine`. */

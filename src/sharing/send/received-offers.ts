@@ -83,7 +83,7 @@ export class ReceivedOffers {
     this.#listener = new OfferListener({
       ...options,
       scope,
-      discovery: peer.discovery,
+      discovery: peer.machineDiscovery,
       port: peer.port,
       onOffer: (...offer) => this.#receive(...offer),
       onCall: (...call) => this.#addresses.heard(...call),

@@ -2,16 +2,15 @@
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { PeerError } from '../../../sharing/base/peer-error.ts';
-import { collectionsNow } from '../../../sharing/classroom/collections-now.ts';
 import { answersOf, countOf, earlierVersionsOf } from '../../../sharing/classroom/hand-in-counts.ts';
-import { type Collection, hasAnswers } from '../../../sharing/classroom/hand-ins.ts';
+import { type Collection, collectionsOf, hasAnswers } from '../../../sharing/classroom/hand-ins.ts';
 import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
 import type { PeerService } from '../../../sharing/items/service/peer-service.ts';
 import { ErrorSchema } from '../../schemas.ts';
 import { fileHeaders } from '../file-headers.ts';
 import { refuse } from '../peer-errors.ts';
 import { ContentParamsSchema, ShareSchema } from '../peer-schemas.ts';
-import { AnswersSchema, HandInsSchema, HandOutParamsSchema } from '../send/delivery-schemas.ts';
+import { AnswersSchema, HandInsSchema, HandOutParamsSchema } from './hand-in-schemas.ts';
 
 export function handInRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
   return async (app) => {
@@ -39,7 +38,9 @@ export function handInRoutes(peer: LocalPeer, service: PeerService): FastifyPlug
         response: { 200: HandInsSchema },
       },
       handler: async () => {
-        const { ofHandOuts, ofLabels } = collectionsNow(peer, service);
+        const { ofHandOuts, ofLabels } = collectionsOf(
+          peer.classroom.facts({ contents: peer.contents, offers: service.offers }),
+        );
         const labels = ofLabels.map((each) => ({ ...countOf(each), label: each.label! }));
         return { labels, handOuts: ofHandOuts.filter(hasAnswers).map(countOf) };
       },
@@ -87,7 +88,7 @@ export function handInRoutes(peer: LocalPeer, service: PeerService): FastifyPlug
 
 /** Returns the collections of the path of a hand-out, the latest first. @throws {PeerError} NOT_FOUND */
 function classesOf(peer: LocalPeer, service: PeerService, id: string): Collection[] {
-  const { ofHandOuts } = collectionsNow(peer, service, id);
+  const { ofHandOuts } = collectionsOf(peer.classroom.facts({ contents: peer.contents, offers: service.offers }, id));
   const path = ofHandOuts.find(({ handOut }) => handOut.id === id)?.handOut.path;
   if (path === undefined) throw new PeerError('NOT_FOUND', 'this peer expects no answers to that hand-out');
   return ofHandOuts.filter(({ handOut }) => handOut.path === path);

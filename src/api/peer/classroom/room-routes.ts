@@ -2,8 +2,8 @@
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
-import { collectionsNow } from '../../../sharing/classroom/collections-now.ts';
 import { countOf } from '../../../sharing/classroom/hand-in-counts.ts';
+import { collectionsOf } from '../../../sharing/classroom/hand-ins.ts';
 import { roomOf } from '../../../sharing/classroom/room.ts';
 import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
 import type { PeerService } from '../../../sharing/items/service/peer-service.ts';
@@ -28,8 +28,10 @@ export function roomRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
         const machines = await deliveries.knownMachines();
         const sha1s = content === undefined ? [] : peer.sha1sOf(content).filter((sha1) => peer.has(sha1));
         const followers = sha1s.length === 0 ? [] : await peer.followers(sha1s[0]);
-        const [delivery] = sha1s.flatMap((sha1) => deliveries.inRoom(sha1, followers) ?? []);
-        const { ofHandOuts, ofLabels } = collectionsNow(peer, service);
+        const [delivery] = sha1s.flatMap((sha1) => peer.classroom.inRoom(sha1, followers) ?? []);
+        const { ofHandOuts, ofLabels } = collectionsOf(
+          peer.classroom.facts({ contents: peer.contents, offers: service.offers }),
+        );
         const id = delivery?.handOut;
         const collections = id === undefined ? ofLabels : ofHandOuts.filter(({ handOut }) => handOut.id === id);
         const { contents } = peer;

@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { Sha1Schema } from '../../schemas.ts';
 import { FollowersSchema } from '../follow/following-schemas.ts';
-import { HandInCountSchema } from '../send/delivery-schemas.ts';
 import { MachinesSchema } from '../share-schemas.ts';
+import { HandInCountSchema } from './hand-in-schemas.ts';
 
 export const RoomQuerySchema = z.object({
   content: Sha1Schema.optional().meta({

@@ -38,6 +38,7 @@ import { contentHandle, sharedContent } from '../../../sharing/items/status/comp
 import { ContentEvents } from '../../../sharing/items/status/content-events.ts';
 import { delivery } from '../../../sharing/send/deliveries/delivery-wait.ts';
 import { needsKeyError } from '../../../sharing/send/deliveries/needs-key.ts';
+import { HandInsSchema, type HandInsView } from '../classroom/hand-in-schemas.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
 import {
   AwaitedNameSchema,
@@ -61,7 +62,6 @@ import {
   StallReplySchema,
 } from '../peer-schemas.ts';
 import type { CodesView } from '../send/code-schemas.ts';
-import { HandInsSchema, type HandInsView } from '../send/delivery-schemas.ts';
 import { NearbyMachinesSchema, OwnTargetsSchema } from '../send/machine-schemas.ts';
 import { answerCodes } from './answer-codes.ts';
 import { type Asking, type PeerConnection, parsed } from './peer-connection.ts';

@@ -1,7 +1,8 @@
 // Prints each new version, kept edit and problem of watched and followed paths, once.
 
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus, FollowingStatus, LeftOut } from '../../../sharing/base/peer-control.ts';
-import { endsTheWait, pathOf } from '../../../sharing/items/status/completion.ts';
+import { endsTheWait } from '../../../sharing/items/status/completion.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes, formatSaving, resultLines } from '../../terminal/table.ts';
 import { keptNews } from '../view/kept-lines.ts';

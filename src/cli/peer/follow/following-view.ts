@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentHandle, ContentStatus, FollowerStatus } from '../../../sharing/base/peer-control.ts';
 import { timedOut } from '../../../sharing/base/peer-error.ts';
 import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
-import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { stateInWords } from '../../../sharing/send/deliveries/delivery-summary.ts';
 import { watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';

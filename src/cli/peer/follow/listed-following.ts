@@ -1,8 +1,9 @@
 // What `list` says about watched and followed paths.
 
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus, LeftOut, PeerControl } from '../../../sharing/base/peer-control.ts';
 import { firstPaths, groupLeftOut, isMissing } from '../../../sharing/items/share/left-out.ts';
-import { endsTheWait, hasFailed, pathOf } from '../../../sharing/items/status/completion.ts';
+import { endsTheWait, hasFailed } from '../../../sharing/items/status/completion.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { followerCount } from './follower-lines.ts';

@@ -4,6 +4,7 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { CompleteContent, ContentHandle, ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { PausedError } from '../../../sharing/base/peer-error.ts';
 import { isWebUrl, withoutSecrets } from '../../../sharing/items/get/torrent-path.ts';
@@ -13,7 +14,6 @@ import {
   hasFailed,
   isFromPublisher,
   isUnshared,
-  pathOf,
 } from '../../../sharing/items/status/completion.ts';
 import { arrivalOf, requireWhole } from '../../../sharing/items/status/incomplete-copy.ts';
 import { shownPath } from '../../terminal/output.ts';

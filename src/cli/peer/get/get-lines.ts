@@ -1,8 +1,8 @@
 // What `get` says about a download, whichever peer does the work.
 
 import { resolve } from 'node:path';
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
-import { pathOf } from '../../../sharing/items/status/completion.ts';
 import type { Arrival } from '../../../sharing/items/status/incomplete-copy.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes, formatSaving, resultLines } from '../../terminal/table.ts';

@@ -3,12 +3,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { PausedError, timedOut } from '../../../sharing/base/peer-error.ts';
 import { SupersededError } from '../../../sharing/items/get/superseded.ts';
 import { isWebUrl, withoutSecrets } from '../../../sharing/items/get/torrent-path.ts';
 import type { LocalGetOptions, LocalPeer } from '../../../sharing/items/local-peer.ts';
-import { awaitedId, isUnshared, pathOf, RETRY_MS } from '../../../sharing/items/status/completion.ts';
+import { awaitedId, isUnshared, RETRY_MS } from '../../../sharing/items/status/completion.ts';
 import { type Arrival, arrivalOf, requireWhole } from '../../../sharing/items/status/incomplete-copy.ts';
 import { CommandError } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';

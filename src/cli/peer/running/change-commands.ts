@@ -11,10 +11,11 @@ import {
   isStartOfSha1,
   type ListedEntry,
   onlyContent,
+  pathOf,
   presentVersions,
 } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus, PeerControl } from '../../../sharing/base/peer-control.ts';
-import { endsTheWait, hasFailed, isGone, pathOf } from '../../../sharing/items/status/completion.ts';
+import { endsTheWait, hasFailed, isGone } from '../../../sharing/items/status/completion.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';

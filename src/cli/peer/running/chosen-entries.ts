@@ -2,9 +2,8 @@
 
 import { basename } from 'node:path';
 import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
-import { entriesNamed, type ListedEntry, onlyContent } from '../../../sharing/base/listed-entries.ts';
+import { entriesNamed, type ListedEntry, onlyContent, pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
-import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { CommandError } from '../../command-error.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { shortSha1 } from '../short-sha1.ts';

@@ -1,10 +1,9 @@
-// What `list`, `stop` and `remove` say about deliveries, and about what other machines have handed in.
+// What `list`, `stop` and `remove` say about deliveries.
 
 import { localMinute } from '../../../runtime/text/local-time.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus, DeliverySummary } from '../../../sharing/base/peer-control.ts';
-import type { HandInCount } from '../../../sharing/classroom/hand-in-counts.ts';
-import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { isRemembered } from '../../../sharing/send/deliveries/is-remembered.ts';
 import { shownPath } from '../../terminal/output.ts';
 
@@ -56,13 +55,6 @@ export function deliveryLines(content: ContentStatus): string[] {
   return [heading, ...byReason([...delivery.missing, ...remarks]), ...hint];
 }
 
-export function handInLines({ handOut, since, done, total, missing, unchanged = [] }: HandInCount): string[] {
-  const count = `${done} of ${total} ${done === 1 ? 'has' : 'have'} handed in`;
-  const heading = `${shownPath(handOut.path)}: ${count} since ${localMinute(since)}`;
-  const blank = unchanged.map((name) => ({ name, reason: 'handed in unchanged' }));
-  return [heading, ...byReason([...missing, ...blank])];
-}
-
 export function namesOf(machines: readonly { readonly name: string }[]): string {
   return machines.map(({ name }) => shownName(name)).join(', ');
 }
@@ -86,6 +78,6 @@ function outlook(delivery: DeliverySummary): string {
   return state === 'held' ? '; nothing is offered now' : '; the delivery has ended, so send again to reach the others';
 }
 
-function byReason(machines: readonly { readonly name: string; readonly reason: string }[]): string[] {
+export function byReason(machines: readonly { readonly name: string; readonly reason: string }[]): string[] {
   return [...Map.groupBy(machines, ({ reason }) => reason)].map(([reason, alike]) => `  ${namesOf(alike)}: ${reason}`);
 }

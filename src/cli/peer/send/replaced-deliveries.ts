@@ -1,8 +1,8 @@
 // Says what a command with --background has done to the earlier deliveries of its paths. One of the same files
 // continues. One of files that have changed since ends, because its machines were never meant to get the new ones.
 
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus, PeerControl } from '../../../sharing/base/peer-control.ts';
-import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { shownPath } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { isUndelivered, namesOf } from './delivery-lines.ts';

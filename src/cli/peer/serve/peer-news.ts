@@ -1,7 +1,7 @@
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import type { IncomingCode, UndecidedOffer } from '../../../sharing/items/service/peer-service.ts';
 import { isIncomplete } from '../../../sharing/items/share/left-out.ts';
-import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { FollowingNews } from '../follow/following-news.ts';

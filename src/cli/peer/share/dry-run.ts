@@ -4,11 +4,11 @@
 import { findPeer } from '../../../api/peer/client/find-peer.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { MARK } from '../../../sharing/base/limits.ts';
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { PeerControl } from '../../../sharing/base/peer-control.ts';
 import { firstPaths, groupLeftOut } from '../../../sharing/items/share/left-out.ts';
 import { type Leaf, leavesOf, privateFactsOf, withMarks } from '../../../sharing/items/share/previews/file-tree.ts';
 import type { LeftOut } from '../../../sharing/items/share/previews/scan-path.ts';
-import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';

@@ -3,9 +3,9 @@
 // opens or resumes an item (../../../sharing/entries/private-files.ts).
 
 import { findPeer } from '../../../api/peer/client/find-peer.ts';
+import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus, LeftOut, PeerControl } from '../../../sharing/base/peer-control.ts';
 import { firstPaths, isExcludedByUser } from '../../../sharing/items/share/left-out.ts';
-import { pathOf } from '../../../sharing/items/status/completion.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { dataOfPeer, type WhichPeer } from '../running/peer-data.ts';
 import type { TransferView } from '../view/transfer-view.ts';

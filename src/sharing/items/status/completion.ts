@@ -1,10 +1,11 @@
 // What "done" means for a download and for a share. Both implementations of `PeerControl` use it.
 
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { PUBLISHER_VERDICT_MS } from '../../../peer/swarm/versions/publisher-check.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { realFolder } from '../../base/data-folder/peer-folder.ts';
+import { pathOf } from '../../base/listed-entries.ts';
 import type {
   CompleteContent,
   ContentHandle,
@@ -132,12 +133,6 @@ export function wantsNothing({ state, size, bytesDone, taken }: ContentStatus): 
   return state === 'seeding' && size !== 0 && bytesDone === 0 && !taken;
 }
 
-/** Returns where the file or folder of a content is, or will probably be. */
-export function pathOf({ folder, savedAs, name, sha1 }: ContentStatus): string {
-  return join(folder, savedAs ?? name ?? sha1);
-}
-
-/** A peer has each content only once. @throws {PeerError} ELSEWHERE unless it has this one in the folder */
 export function requireInFolder(
   content: { readonly sha1: string; readonly name: string | null | undefined; readonly folder: string },
   folder: string,

@@ -1,4 +1,10 @@
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { Discovery } from '../../../peer/discovery/discovery.ts';
+
+export interface MachineDiscovery extends Pick<Discovery, 'network' | 'neighbours'> {
+  /** How machines are found, besides the multicast group for calls. */
+  readonly meetings: readonly Meeting[];
+}
 
 /** A way for those who seek machines and the machines to learn the addresses of each other's mailboxes. */
 export interface Meeting {

@@ -21,16 +21,15 @@ import type {
   SendOptions,
 } from '../../base/peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../../base/peer-error.ts';
-import { DeliveredHandOuts, type HandOutChoices } from '../../classroom/delivered-hand-outs.ts';
-import type { RoomDelivery } from '../../classroom/room.ts';
 import { deliveryJobs } from '../../entries/entry-jobs.ts';
-import type { Peer } from '../../items/peer.ts';
+import type { HandOutCommand } from '../../versions/signing/hand-outs.ts';
 import type { ContentOffers, ContentOffersOptions } from '../content-offers.ts';
 import type { DeliveryMode } from '../delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../machine-table.ts';
 import { upgradeReasonOf } from '../other-protocol.ts';
 import { Confirmations } from '../private/confirmations.ts';
 import { circleOf, type SeenMachine, SeenMachines } from '../seen-machines.ts';
+import type { SendingPeer } from '../sending-peer.ts';
 import { coversTarget, isAddress } from '../targets.ts';
 import { absentFollowers, foreignFollowers } from './absent-followers.ts';
 import type { Command, DeliveryLoop } from './delivery-loop.ts';
@@ -57,6 +56,19 @@ export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
 /** Without a key, one of these answers for the user. Several paths of one command share their `confirmations`. */
 export type Confirming = Command & Pick<SendOptions, 'confirm'>;
 
+export interface HandOutChoices extends Pick<HandOutCommand, 'again' | 'series'> {
+  /** See `TorrentChoices`. */
+  readonly answeredItem?: string | undefined;
+}
+
+/** How the classroom learns that a delivery begins or ends. */
+export interface DeliveryObserver {
+  /** Is awaited before the version is signed. @returns further fields for the record */
+  note(content: PeerContent, record: DeliveryRecord, choices: HandOutChoices): Promise<Partial<DeliveryRecord>>;
+  /** Must call `endDelivery`. */
+  end(sha1: string, endDelivery: () => Promise<void>): Promise<void>;
+}
+
 interface DeliverChoices extends Confirming, Pick<SendOptions, 'keepOthers'>, HandOutChoices {
   /** `Deliveries.circle` at the time of the user's command. */
   readonly circle?: string;
@@ -70,11 +82,11 @@ interface DeliverChoices extends Confirming, Pick<SendOptions, 'keepOthers'>, Ha
 export class Deliveries {
   /** Emits when the table of machines, the `status` of a delivery or any followers have changed. */
   readonly changes = new Emitter();
-  readonly handOuts: DeliveredHandOuts;
+  observer: DeliveryObserver | undefined;
   /** Only a peer that serves has any: those of the deliveries without `confirm`. */
   readonly questions: OpenQuestions;
   readonly #wakeup: Wakeup;
-  readonly #peer: Peer;
+  readonly #peer: SendingPeer;
   readonly #scope: Scope;
   readonly #options: DeliveriesOptions;
   /** By the id of their records. */
@@ -92,13 +104,12 @@ export class Deliveries {
   #jobs: Jobs<DeliveryRecord> | undefined;
   #lastCommand: { readonly known: readonly SeenMachine[]; readonly atMs: number } | undefined;
 
-  constructor(peer: Peer, options: DeliveriesOptions) {
+  constructor(peer: SendingPeer, options: DeliveriesOptions) {
     this.#peer = peer;
     this.#scope = peer.scope.child();
     this.#options = options;
     this.#key = options.key;
     this.questions = new OpenQuestions(this.#scope.random);
-    this.handOuts = new DeliveredHandOuts(peer, this.#loops, options.receivingFolder);
     peer.paths.twins.isDelivered = (sha1) => this.#loops.has(sha1) || !this.#commands.isIdle(sha1);
     this.#wakeup = new Wakeup(this.#scope, () => this.changes.emit());
     this.#scope.defer(peer.versions.onMachines(() => this.changes.hasListeners && this.#wakeup.news()));
@@ -244,7 +255,7 @@ export class Deliveries {
         await paths.entries.audiences.allow(paths.entries.of(content), discovery.networks.audience(networks));
       const { signDelivery } = await import('./delivered-version.ts');
       const { withEarlierTargets } = await import('./more-targets.ts');
-      const ofHandOut = await this.handOuts.note(content, record, { again, series, answeredItem });
+      const ofHandOut = await this.observer?.note(content, record, { again, series, answeredItem });
       const seen = this.remembered();
       const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order);
       const signedOthers: DeliveryOrder[] = [];
@@ -281,7 +292,7 @@ export class Deliveries {
 
   /** Ends a delivery and its hand-out. Machines that have begun to download continue. @throws {StoreError} */
   async withdraw(sha1: string): Promise<void> {
-    await this.handOuts.end(sha1, () => this.#withdraw(sha1));
+    await (this.observer?.end(sha1, () => this.#withdraw(sha1)) ?? this.#withdraw(sha1));
   }
 
   async #withdraw(sha1: string): Promise<void> {
@@ -308,14 +319,14 @@ export class Deliveries {
 
   /** Returns whom a content is delivered to, and how far the machines are; nobody if that was withdrawn. */
   status(sha1: string): DeliveryStatus & { to: string[] } {
-    const loop = this.#loopOf(sha1);
+    const loop = this.loopOf(sha1);
     if (!loop || loop.summary.state === 'withdrawn') return { to: [], machines: [] };
     return { to: loop.summary.to, ...loop.status() };
   }
 
   /** Like `to` of `status`, with each address pinned to its machine. */
   targetsOf(sha1: string): readonly string[] {
-    const record = this.#loopOf(sha1)?.record;
+    const record = this.loopOf(sha1)?.record;
     return !record || record.end === 'withdrawn' ? [] : pinnedRecord(record).to;
   }
 
@@ -342,16 +353,16 @@ export class Deliveries {
 
   /** Defined while the delivery of a content waits for its network. */
   stallOf(sha1: string): MachineStatus['stall'] {
-    return this.#loopOf(sha1)?.stall;
+    return this.loopOf(sha1)?.stall;
   }
 
   summary(sha1: string): DeliverySummary | undefined {
-    return this.#loopOf(sha1)?.summary;
+    return this.loopOf(sha1)?.summary;
   }
 
   /** Returns the machines that a target includes, but that ignore the offer because their key differs. */
   leftOut(sha1: string): { id: string; name: string; host: string }[] {
-    return (this.#loopOf(sha1)?.leftOut ?? []).map(({ id, name, host }) => ({ id, name, host }));
+    return (this.loopOf(sha1)?.leftOut ?? []).map(({ id, name, host }) => ({ id, name, host }));
   }
 
   /** Returns the machines that were asked to follow a watched content, or try to, and are not among its followers. */
@@ -362,15 +373,17 @@ export class Deliveries {
     return foreign.length === 0 ? asked : [...asked, ...foreignFollowers(foreign, asked, this.remembered())];
   }
 
-  /** Returns what `roomOf` needs of a delivery, even of a withdrawn one. */
-  inRoom(sha1: string, followers: readonly FollowerStatus[]): RoomDelivery | undefined {
-    const loop = this.#loopOf(sha1);
-    if (!loop) {
-      const foreign = this.absentFollowers(sha1, followers);
-      return foreign.length > 0 ? { recipients: foreign, lines: new Map() } : undefined;
-    }
-    const recipients = loop.summary.mode === 'follow' ? this.absentFollowers(sha1, followers) : loop.status().machines;
-    return { recipients, lines: loop.lines, handOut: this.handOuts.idOf(sha1) };
+  /** By the IDs of their records. */
+  get loops(): ReadonlyMap<string, DeliveryLoop> {
+    return this.#loops;
+  }
+
+  /** Returns the delivery that the user sees for a content, even a withdrawn one. */
+  loopOf(sha1: string): DeliveryLoop | undefined {
+    const id = this.#followed.size > 0 ? this.#watchedAs(sha1) : undefined;
+    const followed = this.#loops.get(id ?? '');
+    const own = this.#loops.get(sha1);
+    return followed?.summary.state === 'withdrawn' ? (own ?? followed) : (followed ?? own);
   }
 
   /** See `DeliveriesOptions`. */
@@ -564,13 +577,6 @@ export class Deliveries {
     await this.#jobs.save(id, undefined).catch(this.#warn);
   }
 
-  #loopOf(sha1: string): DeliveryLoop | undefined {
-    const id = this.#followed.size > 0 ? this.#watchedAs(sha1) : undefined;
-    const followed = this.#loops.get(id ?? '');
-    const own = this.#loops.get(sha1);
-    return followed?.summary.state === 'withdrawn' ? (own ?? followed) : (followed ?? own);
-  }
-
   /** Returns what stands for all versions of a watched content in an offer. */
   #watchedAs(sha1: string): string | undefined {
     const { role, key } = this.#peer.paths.statusOf(sha1) ?? {};
@@ -590,7 +596,7 @@ export class Deliveries {
     const peer = this.#peer;
     const offers = await ContentOffers.open({
       scope: this.#scope,
-      discovery: peer.discovery,
+      discovery: peer.machineDiscovery,
       key: this.#key,
       port: peer.port,
       seenFile: userFolder && seenFileIn(userFolder),

@@ -2,25 +2,21 @@
 // time that is more than a day ahead of their own clock. A version's time is the epoch of its path plus its number, so
 // later clocks have no say.
 
-import type { Version } from '../../../peer/base/versions/version.ts';
-import type { Scope } from '../../../runtime/scope.ts';
+import type { Publications, PublishedContent } from '../../../peer/content/content-announces.ts';
 import type { PathKeys } from './path-keys.ts';
 import { EPOCH_LEAD_MS } from './version-counter.ts';
 
-interface SharedContent {
-  readonly scope: Scope;
-  readonly infoHash: Uint8Array;
-  /** Both are undefined for a download. */
-  readonly sharedPath: string | undefined;
-  readonly sharedAt: number | undefined;
-  /** Undefined if it was stored without one. */
-  readonly version: Version | undefined;
+export function publicationsOf(pathKeys: PathKeys): Publications {
+  return {
+    of: (content) => publicationOf(content, pathKeys),
+    fallbackOf: (content, isNew) => fallbackPublicationOf(content, pathKeys, isNew),
+  };
 }
 
-export function publicationOf(content: SharedContent, pathKeys: PathKeys | undefined): Uint8Array | undefined {
+function publicationOf(content: PublishedContent, pathKeys: PathKeys): Uint8Array | undefined {
   const { infoHash, sharedPath, sharedAt = 0, version } = content;
   if (!sharedPath) return undefined;
-  return pathKeys?.publish(sharedPath, infoHash, version ? version.epochMs + version.number : sharedAt);
+  return pathKeys.publish(sharedPath, infoHash, version ? version.epochMs + version.number : sharedAt);
 }
 
 /**
@@ -28,13 +24,9 @@ export function publicationOf(content: SharedContent, pathKeys: PathKeys | undef
  * that was far ahead. A peer cannot know that its clock is wrong, so it sends this for every new share, but not for
  * thousands of contents at each start.
  */
-export function fallbackPublicationOf(
-  content: SharedContent,
-  pathKeys: PathKeys | undefined,
-  isNew: boolean,
-): Uint8Array | undefined {
+function fallbackPublicationOf(content: PublishedContent, pathKeys: PathKeys, isNew: boolean): Uint8Array | undefined {
   const { infoHash, sharedPath, version } = content;
   if (!sharedPath || !version || (!isNew && version.epochMs <= content.scope.clock.unixMs() + EPOCH_LEAD_MS))
     return undefined;
-  return pathKeys?.publish(sharedPath, infoHash, version.number);
+  return pathKeys.publish(sharedPath, infoHash, version.number);
 }

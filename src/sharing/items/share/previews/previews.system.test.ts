@@ -6,7 +6,7 @@ import { describe, type TestContext, test } from 'node:test';
 import { KEY_VARIABLE } from '../../../../cluster/transport/member-key.ts';
 import { readMemberKey } from '../../../../cluster/transport/read-member-key.ts';
 import { waitFor } from '../../../../runtime/testing/wait-for.ts';
-import { pathOf } from '../../status/completion.ts';
+import { pathOf } from '../../../base/listed-entries.ts';
 import { Room, type RoomMachine } from '../../testing/room.ts';
 import type { SendRequest } from './previews.ts';
 

@@ -12,8 +12,8 @@ import { readMemberKey } from '../../../../cluster/transport/read-member-key.ts'
 import type { Tick } from '../../../../peer/disk/tree/source.ts';
 import { waitFor } from '../../../../runtime/testing/wait-for.ts';
 import { MARK } from '../../../base/limits.ts';
+import { pathOf } from '../../../base/listed-entries.ts';
 import { Paths } from '../../../paths/paths.ts';
-import { pathOf } from '../../status/completion.ts';
 import { Room, type RoomMachine } from '../../testing/room.ts';
 import type { SendPreview, SendRequest } from './previews.ts';
 

@@ -1,6 +1,6 @@
 // All answers to one hand-out, and the other classes that have got the same path.
 
-import type { AnswersView } from '../../../../../src/api/peer/send/delivery-schemas.ts';
+import type { AnswersView } from '../../../../../src/api/peer/classroom/hand-in-schemas.ts';
 import { isIncomplete, lacksInWords } from '../../../../../src/peer/base/lacks.ts';
 import { shownName } from '../../../../../src/runtime/text/visible-text.ts';
 import { getJson, withToken } from '../../../api/api-client.ts';

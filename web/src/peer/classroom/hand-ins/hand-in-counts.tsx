@@ -1,4 +1,4 @@
-import type { HandInCountView } from '../../../../../src/api/peer/send/delivery-schemas.ts';
+import type { HandInCountView } from '../../../../../src/api/peer/classroom/hand-in-schemas.ts';
 import { formatMinute } from '../../../formatting/durations.ts';
 import { howManyHave } from '../../send/machines/machine-words.ts';
 

@@ -1,7 +1,7 @@
 // The lines above the grid: the chosen delivery with its counts and actions, and the others that need attention.
 
+import type { HandInCountView } from '../../../../../src/api/peer/classroom/hand-in-schemas.ts';
 import type { RoomMachineView } from '../../../../../src/api/peer/classroom/room-schemas.ts';
-import type { HandInCountView } from '../../../../../src/api/peer/send/delivery-schemas.ts';
 import { shownName } from '../../../../../src/runtime/text/visible-text.ts';
 import { Button, IconLink } from '../../../components/button.tsx';
 import { Select } from '../../../components/field.tsx';

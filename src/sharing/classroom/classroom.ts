@@ -1,28 +1,22 @@
 // Joins the deliveries of a peer with the user's notes of hand-outs. A delivery belongs to the present hand-out of its path.
 
 import type { PeerContent } from '../../peer/content/peer-content.ts';
-import type { Peer } from '../items/peer.ts';
+import type { FollowerStatus } from '../base/peer-control.ts';
 import { absentOf } from '../machines/machine-ids.ts';
-import type { DeliveryLoop } from '../send/deliveries/delivery-loop.ts';
+import type { Deliveries, DeliveryObserver, HandOutChoices } from '../send/deliveries/deliveries.ts';
 import type { DeliveryRecord } from '../send/deliveries/delivery-record.ts';
-import type { HandOutCommand } from '../versions/signing/hand-outs.ts';
-import type { GivenHandOut } from './hand-ins.ts';
+import type { SendingPeer } from '../send/sending-peer.ts';
+import type { GivenHandOut, HandInFacts } from './hand-ins.ts';
+import type { RoomDelivery } from './room.ts';
 
-export interface HandOutChoices extends Pick<HandOutCommand, 'again' | 'series'> {
-  /** See `TorrentChoices`. */
-  readonly answeredItem?: string | undefined;
-}
+export class Classroom implements DeliveryObserver {
+  readonly #peer: SendingPeer;
+  readonly #deliveries: Deliveries;
 
-export class DeliveredHandOuts {
-  readonly #peer: Peer;
-  readonly #loops: ReadonlyMap<string, DeliveryLoop>;
-  readonly #receivingFolder: string | undefined;
-
-  /** @param loops by the IDs of their records @param receivingFolder see `DeliveriesOptions` */
-  constructor(peer: Peer, loops: ReadonlyMap<string, DeliveryLoop>, receivingFolder: string | undefined) {
+  constructor(peer: SendingPeer, deliveries: Deliveries) {
     this.#peer = peer;
-    this.#loops = loops;
-    this.#receivingFolder = receivingFolder;
+    this.#deliveries = deliveries;
+    deliveries.observer = this;
   }
 
   /**
@@ -50,15 +44,32 @@ export class DeliveredHandOuts {
     if (path !== undefined) await this.#peer.keys?.handOuts.end(path);
   }
 
-  /** Returns undefined unless the content has a private delivery of its own. No answer can name a public one. */
-  idOf(sha1: string): string | undefined {
-    return this.#loops.get(sha1)?.source?.sent ? this.#ofPath(sha1).at(-1)?.id : undefined;
+  /** Returns what `roomOf` needs of a delivery, even of a withdrawn one. */
+  inRoom(sha1: string, followers: readonly FollowerStatus[]): RoomDelivery | undefined {
+    const deliveries = this.#deliveries;
+    const loop = deliveries.loopOf(sha1);
+    if (loop && loop.summary.mode !== 'follow') {
+      // No answer can name a public delivery.
+      const handOut = loop.source?.sent ? this.#ofPath(sha1).at(-1)?.id : undefined;
+      return { recipients: loop.status().machines, lines: loop.lines, handOut };
+    }
+    const recipients = deliveries.absentFollowers(sha1, followers);
+    return loop || recipients.length > 0 ? { recipients, lines: loop?.lines ?? new Map() } : undefined;
+  }
+
+  /**
+   * Returns what `collectionsOf` needs. It asks no machine.
+   * @param asked the ID of a hand-out that may have neither a delivery nor an answer
+   */
+  facts({ contents, offers }: Pick<HandInFacts, 'contents' | 'offers'>, asked?: string): HandInFacts {
+    const ids = [asked, ...offers.map(({ answerTo }) => answerTo)].filter((id) => id !== undefined);
+    return { machines: this.#deliveries.remembered(), contents, offers, handOuts: this.#handOuts(ids) };
   }
 
   /** Returns all hand-outs of the paths that are being delivered, that a hand-in names, or that have one of these IDs. */
-  all(ids: readonly string[] = []): GivenHandOut[] {
+  #handOuts(ids: readonly string[]): GivenHandOut[] {
     const given = new Map<string, GivenHandOut>();
-    for (const [sha1, { record, lines }] of this.#loops) {
+    for (const [sha1, { record, lines }] of this.#deliveries.loops) {
       const ofPath = this.#ofPath(sha1);
       for (const each of ofPath) if (!given.has(each.id)) given.set(each.id, each);
       const present = given.get(ofPath.at(-1)?.id ?? '');
@@ -81,7 +92,7 @@ export class DeliveredHandOuts {
   }
 
   #pathOf(sha1: string): string | undefined {
-    return this.#loops.has(sha1) ? this.#peer.paths.entries.withSha1(sha1)?.path : undefined;
+    return this.#deliveries.loops.has(sha1) ? this.#peer.paths.entries.withSha1(sha1)?.path : undefined;
   }
 
   #ofPath(sha1: string): GivenHandOut[] {
@@ -90,8 +101,9 @@ export class DeliveredHandOuts {
   }
 
   async #answerIn(content: PeerContent, item: string | undefined): Promise<DeliveryRecord['answer']> {
-    if (!content.sent || content.sharedPath === undefined || this.#receivingFolder === undefined) return undefined;
+    const { receivingFolder } = this.#deliveries;
+    if (!content.sent || content.sharedPath === undefined || receivingFolder === undefined) return undefined;
     const { answerIn } = await import('./answered-hand-out.ts');
-    return await answerIn(content, this.#receivingFolder, this.#peer, item);
+    return await answerIn(content, receivingFolder, this.#peer, item);
   }
 }

@@ -117,7 +117,7 @@ async function loadAndOpenPeer(options: PeerOptions): Promise<PeerControl> {
     import('./bittorrent/tracker-service.ts'),
     import('node:path'),
   ]);
-  const { data, downloads = '.', tracker, group, interfaces, host, port, localDiscovery, key } = options;
+  const { data, downloads = '.', tracker, group, interfaces, host, port, localDiscovery, compression, key } = options;
   return await control.openPeer({
     data: data === undefined ? undefined : resolve(data),
     keeps: data === undefined ? 'nothing' : 'everything',
@@ -128,10 +128,7 @@ async function loadAndOpenPeer(options: PeerOptions): Promise<PeerControl> {
       instances: tracker && [{ host: tracker.host, port: tracker.port }],
       isChosen: group !== undefined || interfaces !== undefined,
     },
-    host,
-    port,
-    localDiscovery,
-    compression: options.compression,
+    client: { host, port, localDiscovery, compression },
     key: key === undefined ? null : parseMemberKey(key),
   });
 }

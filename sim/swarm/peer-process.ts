@@ -17,12 +17,12 @@ const GROUP = { host: '239.255.77.69', port: 6969 };
 /** Machines with the same key accept each other's offers. */
 const KEY = parseMemberKey(hash('sha256', 'simulation'));
 
-export type PeerSettings = Partial<
-  Pick<OpenPeerOptions, 'transport' | 'logging' | 'port' | 'keeps' | 'localDiscovery' | 'uploadRate' | 'web' | 'key'>
->;
+export type PeerSettings = Partial<Pick<OpenPeerOptions, 'logging' | 'keeps' | 'web' | 'key'>> &
+  Pick<OpenPeerOptions['client'], 'transport' | 'port' | 'localDiscovery' | 'uploadRate'>;
 
 /** Opens a whole peer in a simulated process, as `swarmkeeper peer` does. */
 export function openPeerIn(process: Process, settings: PeerSettings): Promise<LocalPeer> {
+  const { transport, port = PORT, localDiscovery, uploadRate, ...others } = settings;
   return process.call(() =>
     openPeer({
       data: DATA,
@@ -30,10 +30,10 @@ export function openPeerIn(process: Process, settings: PeerSettings): Promise<Lo
       keeps: 'everything',
       cluster: { group: GROUP },
       key: KEY,
-      port: PORT,
+      client: { transport, port, localDiscovery, uploadRate },
       environment: environmentOf(process),
       peerTransport: (scope) => transportOf(process, settings, scope),
-      ...settings,
+      ...others,
     }),
   );
 }

@@ -27,14 +27,21 @@ export type ClientNotice =
   /** This machine has new addresses. */
   | { readonly type: 'moved'; readonly addresses: readonly string[] };
 
-export interface ClientOptions
-  extends DiscoveryOptions,
-    Omit<DownloadManagerOptions, 'transport' | 'isOwnAddress' | 'localInterfaces'>,
-    Pick<PeerSources, 'guard' | 'publications'> {
+/** What the user decides about a client. Higher layers pass it on whole. */
+export interface ClientSettings
+  extends Pick<DiscoveryOptions, 'host' | 'localDiscovery' | 'chosenName'>,
+    Pick<DownloadManagerOptions, 'encryption' | 'compression' | 'uploadRate' | 'downloadRate'> {
   /** Default: 0, which picks a free port. */
   readonly port?: number | undefined;
   /** Default: `both`. */
   readonly transport?: TransportMode | undefined;
+}
+
+export interface ClientOptions
+  extends ClientSettings,
+    DiscoveryOptions,
+    Omit<DownloadManagerOptions, 'transport' | 'isOwnAddress' | 'localInterfaces'>,
+    Pick<PeerSources, 'guard' | 'publications'> {
   /** Replaces TCP and uTP, in simulations. */
   readonly peerTransport?: ((scope: Scope) => PeerTransport) | undefined;
 }

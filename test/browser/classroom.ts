@@ -152,7 +152,7 @@ export class Classroom implements AsyncDisposable {
       ...folders,
       keeps: 'everything',
       cluster: this.#cluster,
-      host: HOST,
+      client: { host: HOST },
       environment,
       key: this.#key,
     });

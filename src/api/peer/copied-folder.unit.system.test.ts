@@ -79,7 +79,11 @@ test('a share through a link outlasts a restart, and another `get` adds the link
   t.after(() => Promise.all(peers.map((peer) => peer.close())));
   const open = async (data: string, keeps: 'everything' | 'downloads') => {
     const cluster = { group: { host: '239.1.2.3', port: 9 }, instances: [{ host: '127.0.0.1', port: 9 }] };
-    const place = { data: join(folder, data), downloads: join(folder, 'to'), host: '127.0.0.1', localDiscovery: false };
+    const place = {
+      data: join(folder, data),
+      downloads: join(folder, 'to'),
+      client: { host: '127.0.0.1', localDiscovery: false },
+    };
     const peer = await openPeer({ ...place, keeps, key: null, cluster: { ...cluster, interfaces: ['127.0.0.1'] } });
     peers.push(peer);
     return peer;

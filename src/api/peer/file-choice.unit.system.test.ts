@@ -77,7 +77,11 @@ test('a preview stays one through pauses and restarts, until its list is there o
   t.after(() => Promise.all(peers.map((peer) => peer.close())));
   const open = async (data) => {
     const cluster = { group: { host: '239.1.2.3', port: 9 }, instances: [{ host: '127.0.0.1', port: 9 }] };
-    const place = { data: join(folder, data), downloads: join(folder, 'to'), host: '127.0.0.1', localDiscovery: false };
+    const place = {
+      data: join(folder, data),
+      downloads: join(folder, 'to'),
+      client: { host: '127.0.0.1', localDiscovery: false },
+    };
     const interfaces = ['127.0.0.1'];
     peers.push(await openPeer({ ...place, keeps: 'everything', key: null, cluster: { ...cluster, interfaces } }));
     return peers.at(-1);

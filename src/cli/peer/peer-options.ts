@@ -62,20 +62,27 @@ export type PeerPurpose = Pick<OpenPeerOptions, 'command' | 'keeps' | 'downloads
 
 /** Converts the options of a command to those of `openPeer`. */
 export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose): OpenPeerOptions {
-  const { tracker, host, port, transport, encryption, uploadRate, downloadRate, localDiscovery } = options;
+  const { tracker } = options;
   return {
     ...purpose,
     data: peerFolder(options.data),
     machineData: machineFolder(options.data),
-    chosenName: savedNames(optionsFolder(options.data)).name,
+    client: clientSettingsOf(options),
     cluster: { ...clusterChoice(options), instances: tracker && [tracker], mayBeOffline: purpose.mayBeOffline },
-    host,
     sendsFromAny: process.env[PEER_OF_UP_VARIABLE] !== undefined,
+  };
+}
+
+function clientSettingsOf(options: PeerCommandOptions): OpenPeerOptions['client'] {
+  const { host, port, transport, localDiscovery, encryption, compression, uploadRate, downloadRate } = options;
+  return {
+    chosenName: savedNames(optionsFolder(options.data)).name,
+    host,
     port,
     transport,
     localDiscovery,
     encryption,
-    compression: options.compression,
+    compression,
     uploadRate: uploadRate && uploadRate * BYTES_OF_RATE,
     downloadRate: downloadRate && downloadRate * BYTES_OF_RATE,
   };

@@ -64,8 +64,8 @@ export interface DownloadManagerOptions {
   /** True for a peer that resumes everything by itself. It never restores an edited file unasked. */
   readonly remembers?: boolean | undefined;
   /** Bytes per second. Default: no limit. */
-  readonly uploadRate?: number;
-  readonly downloadRate?: number;
+  readonly uploadRate?: number | undefined;
+  readonly downloadRate?: number | undefined;
 }
 
 /** Swarms that use the same port as the contents, but have no content. */

@@ -41,7 +41,11 @@ export function peerControlConformance(
 
     async function open(data: string): Promise<LocalPeer> {
       const cluster = { group, interfaces: ['127.0.0.1'] };
-      const place = { data: path(data), downloads: path('downloads'), host: '127.0.0.1', localDiscovery: false };
+      const place = {
+        data: path(data),
+        downloads: path('downloads'),
+        client: { host: '127.0.0.1', localDiscovery: false },
+      };
       const local = await openPeer({
         ...place,
         keeps: 'everything',

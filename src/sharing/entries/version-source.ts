@@ -2,10 +2,11 @@
 
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Version } from '../../peer/base/versions/version.ts';
-import type { LeftOut, SourceChoices } from '../../peer/disk/tree/source.ts';
+import type { LeftOut } from '../../peer/disk/tree/source.ts';
 import { codeOf } from '../../runtime/coded-error.ts';
 import type { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import type { FolderChoices } from '../base/folder-choices.ts';
 import type { KeptFile } from '../update/work-folders/kept-files.ts';
 
 /** A status lists at most this many files of each kind. */
@@ -40,7 +41,7 @@ interface Saved {
   readonly version?: Version | undefined;
 }
 
-export interface SavedWatch extends Saved, Omit<SourceChoices, 'named'> {
+export interface SavedWatch extends Saved, FolderChoices {
   readonly role: 'watch';
   readonly path: string;
   readonly trackers?: readonly string[] | undefined;

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import type { FolderChoices } from '../base/folder-choices.ts';
 import type { PathParts } from '../entries/path-parts.ts';
 import { HELD } from '../entries/private-files.ts';
 import type { SharedPath, SharePathOptions } from '../entries/share-path.ts';
@@ -11,7 +12,8 @@ import { WatchedSource, type WatchParts } from './source/watched-source.ts';
 
 /** `onFound`, `onProgress`, `checkSource` and `signal` apply only to the first version. */
 export interface WatchOptions
-  extends Pick<SavedWatch, 'exclude' | 'include' | 'ticks' | 'remembered' | 'followLinks' | 'trackers'>,
+  extends FolderChoices,
+    Pick<SavedWatch, 'trackers'>,
     Pick<SharePathOptions, 'onFound' | 'onProgress' | 'checkSource' | 'signal'>,
     Pick<SharePathOptions, 'networks'>,
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
@@ -29,7 +31,7 @@ export interface Watcher {
 
 export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: WatcherParts): Watcher {
   const { contents, versions, own, hashes, keys, privateFiles, share } = parts;
-  const { path, exclude, followLinks, trackers = [] } = saved;
+  const { path, trackers = [] } = saved;
   const { pace, watchFolder, signal: cancelled } = options;
   /** Defined during `publishFirst`. */
   let first: { shared?: SharedPath } | undefined;
@@ -54,9 +56,8 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
       const reason = await privateFiles.laterExclusion(path, source.files.table, false);
       if (reason !== undefined) throw new CodedError(HELD, reason);
       const onProgress = first && options.onProgress;
-      const how = { exclude, followLinks, source, signal };
       const tiers = trackers.map((url) => [url]);
-      const shared = await share({ ...how, ...(onProgress && { onProgress }), trackers: tiers });
+      const shared = await share({ source, signal, ...(onProgress && { onProgress }), trackers: tiers });
       requireFrom(path, shared);
       if (first) first.shared = shared;
       return shared.content.sha1;

@@ -5,6 +5,7 @@ import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { ChunkPage } from '../../peer/store/database.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { folderChoicesOf } from '../base/folder-choices.ts';
 import { isAway, pathOf } from '../base/listed-entries.ts';
 import type {
   ContentHandle,
@@ -116,10 +117,10 @@ export class LocalPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
-    const { exclude, include, followLinks, onFound, onProgress, signal } = options;
+    const { onFound, onProgress, signal } = options;
     const { confirm, confirmations, update, keepEdits, keepOthers, answeredItem } = options;
     const { leaveOutChanging, steady, lastTry } = options;
-    const hashing = { exclude, include, followLinks, onFound, onProgress, signal, leaveOutChanging, steady };
+    const hashing = { ...folderChoicesOf(options), onFound, onProgress, signal, leaveOutChanging, steady };
     const sent = { to, confirm, confirmations, update, keepEdits, keepOthers, answeredItem, lastTry };
     const { magnet: _, ...content } = await this.#share(path, { ...hashing, ...sent });
     return { ...content, ...this.#delivery(content.sha1) };

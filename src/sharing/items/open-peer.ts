@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { chosenSources } from '../../net/source-addresses.ts';
+import type { ClientSettings } from '../../peer/client.ts';
 import { ClusterFile } from '../../peer/discovery/cluster/cluster-file.ts';
 import type { ClusterLookup } from '../../peer/discovery/cluster/cluster-sockets.ts';
 import { lockFolder } from '../../peer/disk/folder-lock.ts';
@@ -14,19 +15,8 @@ import type { Web } from '../urls/web.ts';
 import type { LocalPeer } from './local-peer.ts';
 import type { PeerOptions } from './peer.ts';
 
-export interface OpenPeerOptions
-  extends Pick<
-    PeerOptions,
-    | 'host'
-    | 'port'
-    | 'transport'
-    | 'peerTransport'
-    | 'network'
-    | 'localDiscovery'
-    | 'encryption'
-    | 'compression'
-    | 'chosenName'
-  > {
+export interface OpenPeerOptions extends Pick<PeerOptions, 'peerTransport' | 'network'> {
+  readonly client: ClientSettings;
   /**
    * The folder for the data of all peers of a user (`--data`). Without it, the peer leaves nothing behind but its
    * downloads.
@@ -47,15 +37,12 @@ export interface OpenPeerOptions
   /** The default download folder. */
   readonly downloads: string;
   readonly cluster: Omit<ClusterLookup, 'memory' | 'lastCluster' | 'warn'>;
-  /** With this, `host` and the cluster's `interfaces` only say where to listen and to search. */
+  /** With this, the client's `host` and the cluster's `interfaces` only say where to listen and to search. */
   readonly sendsFromAny?: boolean;
   /** The cluster's key, for offers between machines. */
   readonly key?: MemberKey | null | undefined;
   /** Other data folders, and files with keys, tokens or passwords. They leave only if the user names them. */
   readonly secretPaths?: readonly string[] | undefined;
-  /** Bytes per second. Default: no limit. */
-  readonly uploadRate?: number | undefined;
-  readonly downloadRate?: number | undefined;
   /** How its threads log; by default they do not. */
   readonly logging?: LogSettings | undefined;
   /** Replaces the system's clock and random numbers, in tests and simulations. */
@@ -88,11 +75,11 @@ export async function openPeer(options: OpenPeerOptions): Promise<LocalPeer> {
 
 async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<LocalPeer> {
   const { path: dataFolder, release } = state;
-  const { data = dataFolder, keeps, cluster, key = null, uploadRate, downloadRate, logging = SILENT } = options;
+  const { data = dataFolder, keeps, client, cluster, key = null, logging = SILENT } = options;
   const { machineData = data } = options;
   // A simulated network has no real addresses.
   const isUnbound = options.network !== undefined || options.sendsFromAny;
-  const sources = isUnbound ? undefined : chosenSources({ host: options.host, interfaces: cluster.interfaces });
+  const sources = isUnbound ? undefined : chosenSources({ host: client.host, interfaces: cluster.interfaces });
   const scope = Scope.root({ logger: new Logger(logging, 'peer'), sources, ...options.environment });
   // The storage threads start while the rest of the peer loads.
   const storage = new Storage(dataFolder, scope, state.isTemporary);
@@ -110,12 +97,12 @@ async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<L
   const remembers = keeps === 'everything';
   const lastCluster =
     remembers && !cluster.instances ? new ClusterFile(join(dataFolder, 'cluster.json'), cluster.group) : undefined;
-  const { host, port, transport, peerTransport, localDiscovery, encryption } = options;
   const { logger } = scope;
   // A lasting peer may start before the name server does. Without a log, nobody would learn of a wrong name, so the
   // start fails.
   const warn = remembers && options.logging ? (message: string) => logger.warn(message) : undefined;
   const peer = await Peer.open({
+    ...client,
     dataFolder,
     pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), scope),
     hashes: new HashMemory(join(machineData, HASHES_FOLDER), scope),
@@ -124,17 +111,8 @@ async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<L
     storage,
     remembers,
     cluster: { ...cluster, memory, lastCluster, warn },
-    host,
-    port,
-    transport,
-    peerTransport,
+    peerTransport: options.peerTransport,
     network: options.network,
-    chosenName: options.chosenName,
-    localDiscovery,
-    encryption,
-    compression: options.compression,
-    ...(uploadRate === undefined ? {} : { uploadRate }),
-    ...(downloadRate === undefined ? {} : { downloadRate }),
   });
   const command = remembers ? 'peer' : keeps === 'downloads' ? 'get' : options.command;
   const local = new LocalPeer(peer, {

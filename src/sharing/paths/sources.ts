@@ -3,6 +3,7 @@
 
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
+import { folderChoicesOf } from '../base/folder-choices.ts';
 import type { Entries } from '../entries/entries.ts';
 import { type Entry, type EntryParts, PlacedEntry } from '../entries/entry.ts';
 import type { SharedPath, SharePathOptions } from '../entries/share-path.ts';
@@ -55,10 +56,9 @@ export class Sources {
     requireNoFollower(entry);
     return await entry.loop.steer(async (scope) => {
       requireNoFollower(entry);
-      const { exclude, include, ticks, remembered, followLinks, trackers } = options;
       const id = entry.source?.saved.id ?? this.#newId();
       const nothingYet = { role: 'watch', sha1: '', mounts: [], isDirect: false } as const;
-      const saved = { ...nothingYet, id, path, exclude, include, ticks, remembered, followLinks, trackers };
+      const saved = { ...nothingYet, id, path, ...folderChoicesOf(options), trackers: options.trackers };
       const { source, publishFirst } = await this.#watcher(entry, saved, options);
       const shared = await publishFirst(scope);
       this.#set(entry, source, false);

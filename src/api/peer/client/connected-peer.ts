@@ -8,6 +8,7 @@ import { Backoff } from '../../../runtime/backoff.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { folderChoicesOf } from '../../../sharing/base/folder-choices.ts';
 import type {
   Confirm,
   ContentHandle,
@@ -92,8 +93,8 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: SendOptions = {}): Promise<SentContent> {
-    const { exclude, include, followLinks, leaveOutChanging, onFound, onProgress, signal } = options;
-    const hashing = { exclude, include, followLinks, leaveOutChanging, onFound, onProgress, signal };
+    const { leaveOutChanging, onFound, onProgress, signal } = options;
+    const hashing = { ...folderChoicesOf(options), leaveOutChanging, onFound, onProgress, signal };
     const sent = {
       to,
       update: options.update || undefined,
@@ -107,7 +108,7 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async #share(path: string, options: ShareOptions, sent: object): Promise<SharedContent> {
-    const { trackers, isPrivate, exclude, include, followLinks, signal } = options;
+    const { trackers, isPrivate, signal } = options;
     signal?.throwIfAborted();
     // This request is never cancelled: only its reply tells which share to cancel.
     const { id } = await this.#json('POST', '/shares', ShareSchema, {
@@ -115,9 +116,7 @@ export class ConnectedPeer implements PeerControl {
         path: resolve(path),
         trackers,
         isPrivate,
-        exclude,
-        include,
-        followLinks,
+        ...folderChoicesOf(options),
         ...sent,
         watch: options.watch,
         willOffer: options.willOffer,

@@ -32,7 +32,7 @@ export function machinesCommand() {
       const key = await sendingKey(options);
       const cluster = { ...clusterChoice(options), instances: tracker && [tracker] };
       const { openPeer } = await import('../../../sharing/items/open-peer.ts');
-      const peer = await openPeer({ data, keeps: 'nothing', downloads: '.', cluster, host, key });
+      const peer = await openPeer({ data, keeps: 'nothing', downloads: '.', cluster, client: { host }, key });
       let blocked: string | undefined;
       peer.onNotice((notice) => {
         if (notice.type === 'mdns-blocked') blocked = notice.message;

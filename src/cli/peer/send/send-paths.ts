@@ -14,7 +14,7 @@ import { formatBytes } from '../../terminal/table.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { keyHints, sendingKey } from '../sending-key.ts';
 import { pauseEarlierOffers } from '../share/earlier-offers.ts';
-import { includedIn } from '../share/included-paths.ts';
+import { choicesFor } from '../share/included-paths.ts';
 import { lookFirst } from '../share/look-first.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { refuseTimeout } from '../timeout-option.ts';
@@ -105,11 +105,9 @@ async function send(
   leftOut: LeftOutFiles,
 ): Promise<SentContent> {
   const row = view.hashing(basename(path));
-  const { exclude, followLinks, update, keepEdits } = options;
+  const { update, keepEdits } = options;
   const choices: LocalSendOptions = {
-    exclude,
-    include: options.include && includedIn(path, options.include),
-    followLinks,
+    ...choicesFor(path, options),
     update,
     keepEdits,
     keepOthers,

@@ -3,9 +3,15 @@
 import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import { type FolderChoices, folderChoicesOf } from '../../../sharing/base/folder-choices.ts';
 import { pathInside } from '../../../sharing/items/share/exclusions/named-paths.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
 import { shownPath } from '../../terminal/output.ts';
+
+/** Returns what the options of a command say about one of its paths. @param root absolute */
+export function choicesFor(root: string, options: FolderChoices): FolderChoices {
+  return { ...folderChoicesOf(options), include: options.include && includedIn(root, options.include) };
+}
 
 /** Returns the absolute paths that `--include` names in one of the command's paths. @param root absolute */
 export function includedIn(root: string, typed: readonly string[] = []): string[] {

@@ -12,7 +12,7 @@ import { dataOfPeer } from '../running/peer-data.ts';
 import { secretPaths } from '../secret-paths.ts';
 import type { SendOptions } from '../send/send-options.ts';
 import { TransferView } from '../view/transfer-view.ts';
-import { includedIn } from './included-paths.ts';
+import { choicesFor } from './included-paths.ts';
 import type { ShareOptions } from './share-options.ts';
 
 export type SourceOptions = ShareOptions | SendOptions;
@@ -52,13 +52,13 @@ export class PathScans {
   }
 
   async #scan(path: string): Promise<Source> {
-    const { exclude, followLinks } = this.options;
+    const typed = choicesFor(path, this.options);
     const userFolder = peerFolder(await this.#data());
     const paths = [userFolder, ...(await secretPaths(this.options))];
     const own = { paths, key: this.#key, receivers: receiversFor(userFolder) };
-    const include = namedPaths(path, includedIn(path, this.options.include));
+    const include = namedPaths(path, typed.include ?? []);
     const remembered = await new ChoiceNotes(userFolder, printError).remembered(path);
-    const choices = { exclude, include, remembered, followLinks, isSent: this.#isSent };
+    const choices = { ...typed, include, remembered, isSent: this.#isSent };
     const handedOut = this.#isSent ? await this.#handedOut(path) : undefined;
     const view = new TransferView(this.options.json === true);
     try {

@@ -36,7 +36,7 @@ import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts'
 import { saveStandardInput } from '../standard-input.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { pauseEarlierOffers } from './earlier-offers.ts';
-import { includedIn } from './included-paths.ts';
+import { choicesFor } from './included-paths.ts';
 import { lookFirst } from './look-first.ts';
 import type { ShareOptions } from './share-options.ts';
 import { checkCluster, TrackerCheck } from './tracker-check.ts';
@@ -205,9 +205,8 @@ async function hash(
 ): Promise<SharedContent> {
   const { isOwn, peer, view, options, piped, signal, willOffer, leaveOutChanging } = sharing;
   const row = view.hashing(basename(path));
-  const { exclude, followLinks, watch } = options;
-  const include = options.include && includedIn(path, options.include);
-  const choices = { trackers: options.announce, isPrivate: options.private, exclude, include, followLinks, watch };
+  const { private: isPrivate, watch } = options;
+  const choices = { ...choicesFor(path, options), trackers: options.announce, isPrivate, watch };
   const listeners = { onFound: row.found, onProgress: row.progress };
   const request = { ...choices, ...tried, willOffer, leaveOutChanging, ...listeners, signal };
   // The temporary file ends with this command, so the running peer needs a copy.

@@ -17,6 +17,7 @@ import { Emitter } from '../../../runtime/emitter.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { machineOf } from '../../../runtime/threads/machine.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
+import { folderChoicesOf } from '../../base/folder-choices.ts';
 import {
   type FollowingState,
   MAX_LISTED,
@@ -89,7 +90,7 @@ export class WatchedSource implements VersionSource {
 
   /** @param saved with an empty sha1 if nothing is published yet */
   constructor(saved: SavedWatch, parts: WatchParts) {
-    const { path, exclude, include, ticks, remembered, followLinks } = saved;
+    const { path } = saved;
     const { own, hashes, watchFolder } = parts;
     this.#saved = saved;
     this.#parts = parts;
@@ -99,7 +100,7 @@ export class WatchedSource implements VersionSource {
     this.#copies = hashes && new QuietCopies(path, hashes);
     this.#scanner = new SourceScanner(
       path,
-      { exclude, include, ticks, remembered, followLinks, own },
+      { ...folderChoicesOf(saved), own },
       this.#pace,
       (changed) => this.#heard(changed),
       parts.scope,

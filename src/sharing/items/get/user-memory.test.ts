@@ -14,7 +14,7 @@ test('a new download writes its own entry for `list`, and not those of all other
   const data = join(folder, 'data');
   // No tracker of another test is in this group.
   const cluster = { group: { host: '239.255.177.169', port: 16_969 }, interfaces: ['127.0.0.1'] };
-  const where = { host: '127.0.0.1', localDiscovery: false, cluster };
+  const where = { client: { host: '127.0.0.1', localDiscovery: false }, cluster };
   const peer = await openPeer({ data, keeps: 'downloads', downloads: folder, ...where });
   t.after(() => peer.close().finally(() => rmSync(folder, { recursive: true })));
   const save = t.mock.method(CommandNote.prototype, 'save');

@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import type { FolderChoices } from '../../base/folder-choices.ts';
 import type { LeftOut, SendOptions, SharedContent, ShareOptions } from '../../base/peer-control.ts';
 import { PeerError } from '../../base/peer-error.ts';
 import type { SharePathOptions } from '../../entries/share-path.ts';
@@ -39,14 +40,12 @@ export interface ShareView {
 type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 
 export interface TorrentChoices
-  extends Pick<
-      ShareOptions,
-      'trackers' | 'isPrivate' | 'exclude' | 'include' | 'followLinks' | 'watch' | 'willOffer' | 'leaveOutChanging'
-    >,
+  extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'watch' | 'willOffer' | 'leaveOutChanging'>,
+    FolderChoices,
     TryOptions,
     Confirming,
     Pick<SendOptions, 'update' | 'keepEdits' | 'keepOthers'>,
-    Pick<SharePathOptions, 'checkSource' | 'ticks' | 'named' | 'remembered'> {
+    Pick<SharePathOptions, 'checkSource' | 'named'> {
   /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */
   readonly areChoicesUnknown?: boolean | undefined;
   /** Sends it privately to these machines, instead of sharing it with everybody. */

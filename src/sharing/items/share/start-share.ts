@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { formatMagnet } from '../../../bittorrent/magnet.ts';
 import type { SteadyFiles } from '../../../peer/store/create-torrent/steady-files.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
+import { folderChoicesOf } from '../../base/folder-choices.ts';
 import type { ShareOptions } from '../../base/peer-control.ts';
 import { PeerError } from '../../base/peer-error.ts';
 import type { Deliveries } from '../../send/deliveries/deliveries.ts';
@@ -23,7 +24,7 @@ type Request = ShareOptions &
 
 /** @throws {PeerError} BAD_REQUEST; as `Paths.share` and `Deliveries.deliver` */
 export async function startShare(peer: Peer, deliveries: Deliveries, path: string, options: Request): ReturnType<Hash> {
-  const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to } = options;
+  const { trackers = [], isPrivate = false, areCopies = false, to } = options;
   const { paths } = peer;
   const { signal } = options;
   const isPublic = !isPrivate && !to;
@@ -44,13 +45,13 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   // The user may change the key while the files are hashed.
   const { circle } = deliveries;
   const here = peer.discovery.networks.here();
-  const { onFound, onProgress, checkSource, ticks } = options;
+  const { onFound, onProgress, checkSource } = options;
   const listeners = { onFound, ...(onProgress && { onProgress }) };
   const root = resolve(path);
   const notes = choiceNotesOf(peer, options.userFolder);
   const include = options.include && namedPaths(root, options.include);
   const remembered = options.remembered ?? (await notes.remembered(root));
-  const chosen = { exclude, include, ticks, remembered, followLinks };
+  const chosen = { ...folderChoicesOf(options), include, remembered };
   const common = { ...chosen, named: options.named, checkSource, signal, ...listeners };
   // Otherwise the next change would be published with the old options, and with files that the user has just
   // excluded.

@@ -18,7 +18,9 @@ import { confirmEveryCode } from './confirm-codes.ts';
 
 export const HOST = '127.0.0.1';
 
-export interface RoomOptions extends Partial<Omit<OpenPeerOptions, 'data' | 'keeps' | 'cluster' | 'host'>> {
+export interface RoomOptions
+  extends Partial<Omit<OpenPeerOptions, 'data' | 'keeps' | 'cluster' | 'client'>>,
+    Pick<OpenPeerOptions['client'], 'localDiscovery' | 'uploadRate' | 'downloadRate'> {
   readonly clock?: Clock;
 }
 
@@ -50,11 +52,12 @@ export class Room {
   async open(
     name: string,
     keeps: OpenPeerOptions['keeps'] = 'everything',
-    { clock, ...options }: RoomOptions = {},
+    { clock, localDiscovery, uploadRate, downloadRate, ...options }: RoomOptions = {},
   ): Promise<LocalPeer> {
     const folders = { data: this.path(`${name}-data`), downloads: this.path(name) };
     const environment = { machine: new InProcessMachine(), ...(clock && { clock }) };
-    const peer = await openPeer({ ...folders, keeps, cluster: this.#cluster, host: HOST, environment, ...options });
+    const client = { host: HOST, localDiscovery, uploadRate, downloadRate };
+    const peer = await openPeer({ ...folders, keeps, cluster: this.#cluster, client, environment, ...options });
     this.#peers.push(peer);
     confirmEveryCode(peer);
     return peer;

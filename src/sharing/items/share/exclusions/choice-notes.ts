@@ -14,6 +14,7 @@ import { replaceFile } from '../../../../runtime/files/replace-file.ts';
 import { KeyedQueue } from '../../../../runtime/queue.ts';
 import type { Scope } from '../../../../runtime/scope.ts';
 import { realFolder } from '../../../base/data-folder/peer-folder.ts';
+import { folderChoicesOf } from '../../../base/folder-choices.ts';
 import type { Entry } from '../../../entries/entry.ts';
 import { VERSIONS_FOLDER } from '../../../versions/signing/version-counter.ts';
 import { type ChoiceNote, hasExclusions, rememberedIn } from './starting-choices.ts';
@@ -37,8 +38,7 @@ export function choiceNotesOf({ scope }: { readonly scope: Scope }, userFolder: 
 /** Returns the choices of a watched path as a note; nothing for any other entry. */
 export function watchedChoicesOf({ saved }: Entry): ChoiceNote[] {
   if (saved?.source?.role !== 'watch') return [];
-  const { sha1, exclude, include, ticks, remembered, followLinks } = saved.source;
-  return [{ sha1, exclude, include, ticks, remembered, followLinks }];
+  return [{ sha1: saved.source.sha1, ...folderChoicesOf(saved.source) }];
 }
 
 /** Only `remembered` and `inherited` reject. */

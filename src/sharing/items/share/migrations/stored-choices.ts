@@ -1,5 +1,6 @@
 // Release 0.6.0 kept the choices of a path in its entry, where they end with `remove`, and where no other peer finds them.
 
+import { folderChoicesOf } from '../../../base/folder-choices.ts';
 import type { Entry } from '../../../entries/entry.ts';
 import type { EntryRecord } from '../../../entries/entry-record.ts';
 import type { Peer } from '../../peer.ts';
@@ -22,17 +23,7 @@ export async function migrateChoices(entry: Entry, peer: Peer, userFolder: strin
     const missing = stored
       .filter((each) => each !== undefined)
       .filter(({ sha1 }) => !later.some((note) => note.sha1 === sha1));
-    return [
-      ...missing.map(({ sha1, exclude, include, ticks, remembered, followLinks }) => ({
-        sha1,
-        exclude,
-        include,
-        ticks,
-        remembered,
-        followLinks,
-      })),
-      ...later,
-    ];
+    return [...missing.map((note) => ({ sha1: note.sha1, ...folderChoicesOf(note) })), ...later];
   });
   const without: FormerRecord = { choices: undefined };
   // After a failure, the next start finds the notes and tries again.

@@ -49,7 +49,7 @@ export const urlClaims: Target = {
     for (const claim of [state.own, ...state.best, ...(state.refused ?? [])]) {
       assert.ok(claim.name.isWellFormed() && Buffer.byteLength(claim.name) <= MAX_NAME_BYTES);
       assert.ok(Number.isSafeInteger(claim.bytes) && claim.bytes >= 0);
-      election.hear(claim, 0);
+      election.receive(claim, 0);
     }
     const decision = election.decide(OWN, 0);
     if (decision.action === 'copy') assert.match(decision.leader.sha1!, /^[0-9a-f]{40}$/);

@@ -69,7 +69,7 @@ interface Watch {
   readonly watcher: FSWatcher | undefined;
 }
 
-/** Calls of `cover` and `mend` must not overlap. */
+/** Calls of `cover` and `refresh` must not overlap. */
 export class ChangeEvents {
   /** The system's code, such as ENOSPC, if some folders have no watch. */
   failure: string | undefined;
@@ -82,11 +82,11 @@ export class ChangeEvents {
    * The keys of folders that an event has named. Their watches may be dead although their identities are the same: a
    * new folder can get the inode of a deleted one, and not every disk records times of birth.
    */
-  #doubted = new Set<string>();
+  #suspects = new Set<string>();
   #tree: WatchedTree = { top: '', folders: new Set() };
   readonly #queue: EventQueue;
   readonly #onOverflow = (): void => this.#onChange(undefined);
-  /** The failure of the `cover` or `mend` under way. */
+  /** The failure of the `cover` or `refresh` under way. */
   #refusal: string | undefined;
   /** No watch is taken before this time, on the monotonic clock. */
   #retryAtMs = 0;
@@ -114,47 +114,47 @@ export class ChangeEvents {
    */
   async cover(tree: WatchedTree): Promise<boolean> {
     if (this.#clock.now() < this.#retryAtMs) return false;
-    const { around, doubted } = await this.#begin(tree);
+    const { around, suspects } = await this.#begin(tree);
     const targets = [...around, ...this.#targetsOf(tree.folders)];
-    const added = await this.#renew(targets, doubted);
-    return added.size === 0 && !targets.some(({ key }) => doubted.has(key));
+    const added = await this.#renew(targets, suspects);
+    return added.size === 0 && !targets.some(({ key }) => suspects.has(key));
   }
 
   /**
    * Like `cover`, but looks only at the top, and at folders that have no watch or that an event has named.
    * @returns the folders that are new, replaced or gone. Changes of their files may have gone unheard
    */
-  async mend(tree: WatchedTree): Promise<string[]> {
+  async refresh(tree: WatchedTree): Promise<string[]> {
     if (this.#clock.now() < this.#retryAtMs) return [];
-    const { around, doubted } = await this.#begin(tree);
-    const isDue = (path: string) => path === EVERYTHING || doubted.has(path) || !this.#watches.has(path);
+    const { around, suspects } = await this.#begin(tree);
+    const isDue = (path: string) => path === EVERYTHING || suspects.has(path) || !this.#watches.has(path);
     const due = new Set(tree.folders.values().filter(isDue));
-    const added = await this.#renew([...around, ...this.#targetsOf(due)], doubted);
+    const added = await this.#renew([...around, ...this.#targetsOf(due)], suspects);
     if (added.size === 0) return [];
     if (tree.folders.size === 0) return [EVERYTHING];
     // Only the top of a moved subtree sends an event.
     const below = tree.folders.values().filter((path) => !due.has(path) && isBelow(path, added));
-    const addedBelow = await this.#renew(this.#targetsOf(below), doubted);
+    const addedBelow = await this.#renew(this.#targetsOf(below), suspects);
     return [...added, ...addedBelow].filter((key) => tree.folders.has(key));
   }
 
-  /** Ends all watches, until the next `cover` or `mend`. */
+  /** Ends all watches, until the next `cover` or `refresh`. */
   close(): void {
     this.#retryAtMs = 0;
     this.#queue.listeners.delete(this.#onOverflow);
     for (const key of this.#watches.keys()) this.#drop(key);
   }
 
-  async #begin(tree: WatchedTree): Promise<{ around: Target[]; doubted: ReadonlySet<string> }> {
+  async #begin(tree: WatchedTree): Promise<{ around: Target[]; suspects: ReadonlySet<string> }> {
     const around = await targetsAround(tree.top);
     const isWanted = (key: string) => tree.folders.has(key) || around.some((each) => each.key === key);
     for (const key of this.#watches.keys()) if (!isWanted(key)) this.#drop(key);
-    const doubted = this.#doubted;
-    this.#doubted = new Set();
+    const suspects = this.#suspects;
+    this.#suspects = new Set();
     this.#tree = tree;
     this.#refusal = undefined;
     this.#queue.listeners.add(this.#onOverflow);
-    return { around, doubted };
+    return { around, suspects };
   }
 
   #targetsOf(paths: Iterable<string>): Target[] {
@@ -162,7 +162,7 @@ export class ChangeEvents {
   }
 
   /** @returns the keys of the targets that had no watch, or that of another folder */
-  async #renew(targets: readonly Target[], doubted: ReadonlySet<string>): Promise<Set<string>> {
+  async #renew(targets: readonly Target[], suspects: ReadonlySet<string>): Promise<Set<string>> {
     const added = new Set<string>();
     for (let at = 0; at < targets.length && this.#refusal === undefined; at += BATCH) {
       const batch = targets.slice(at, at + BATCH);
@@ -170,16 +170,16 @@ export class ChangeEvents {
       for (const [index, target] of batch.entries()) {
         const isSame = this.#watches.get(target.key)?.identity === identities[index];
         if (!isSame) added.add(target.key);
-        if (!isSame || doubted.has(target.key)) this.#add(target, identities[index]);
+        if (!isSame || suspects.has(target.key)) this.#add(target, identities[index]);
       }
     }
     this.failure = this.#refusal;
-    if (this.failure === 'ENOSPC' && this.#watches.size > 0) this.#giveBack();
+    if (this.failure === 'ENOSPC' && this.#watches.size > 0) this.#releaseWatches();
     return added;
   }
 
   /** Watches for a part of the tree save no scan, and the user's other programs would get none. */
-  #giveBack(): void {
+  #releaseWatches(): void {
     const pauseMs = Math.min(LONGEST_RETRY_MS, this.#watches.size * RETRY_MS_PER_WATCH);
     this.close();
     this.#retryAtMs = this.#clock.now() + pauseMs;
@@ -203,7 +203,7 @@ export class ChangeEvents {
     const recursive = WATCHES_TREES && !names;
     if (recursive && key !== EVERYTHING) return undefined;
     const watcher = this.#watchFolder(longPathOf(folder), { recursive }, (type, name) =>
-      this.#hear(target, type, name),
+      this.#onEvent(target, type, name),
     );
     return watcher.on('error', () => {
       this.#drop(key);
@@ -211,14 +211,14 @@ export class ChangeEvents {
     });
   }
 
-  #hear(target: Target, type: WatchEventType, name: string | null): void {
+  #onEvent(target: Target, type: WatchEventType, name: string | null): void {
     this.#queue.countEvent();
     if (name === null) this.#onChange(undefined);
     // A folder that is deleted or unmounted reports its own name.
-    if (type === 'rename' && name === basename(target.folder)) this.#doubted.add(target.key);
+    if (type === 'rename' && name === basename(target.folder)) this.#suspects.add(target.key);
     const path = name === null ? EVERYTHING : this.#pathOf(target, type, name);
     if (path === undefined) return;
-    if (type === 'rename' && this.#tree.folders.has(path)) this.#doubted.add(path);
+    if (type === 'rename' && this.#tree.folders.has(path)) this.#suspects.add(path);
     else if (name !== null && this.#tree.isUnchanged?.(path)) return;
     this.#onChange(path);
   }

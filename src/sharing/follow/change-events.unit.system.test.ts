@@ -11,21 +11,21 @@ import { ChangeEvents, EVERYTHING, type WatchedTree, type WatchFolder } from './
 function listening(clock: TestClock) {
   const watches = new Map<string, Parameters<WatchFolder>[2]>();
   const system = { limit: Number.POSITIVE_INFINITY, calls: 0 };
-  const heard: (string | undefined)[] = [];
+  const reported: (string | undefined)[] = [];
   const watchFolder: WatchFolder = (folder, _, listener) => {
     system.calls++;
     if (watches.size >= system.limit) throw Object.assign(new Error('no watches left'), { code: 'ENOSPC' });
     watches.set(folder, listener);
     return Object.assign(new EventEmitter(), { close: () => watches.delete(folder) }) as unknown as FSWatcher;
   };
-  return { events: new ChangeEvents((path) => heard.push(path), clock, watchFolder), watches, system, heard };
+  return { events: new ChangeEvents((path) => reported.push(path), clock, watchFolder), watches, system, reported };
 }
 
 function treeOf(folders: number, top = temporaryFolder()): WatchedTree {
   return { top, folders: new Set([EVERYTHING, ...Array.from({ length: folders }, (_, index) => String(index))]) };
 }
 
-for (const renew of ['cover', 'mend'] as const) {
+for (const renew of ['cover', 'refresh'] as const) {
   test(`${renew} gives all watches back if they do not suffice, says so, and tries again much later`, async () => {
     const clock = new TestClock();
     const { events, watches, system } = listening(clock);
@@ -53,7 +53,7 @@ test('every open tree hears of an overflow that several others cause together', 
   for (const { events } of all) await events.cover(tree);
   closed.events.close();
   for (const { watches } of busy) for (let count = 0; count < 8_192; count++) watches.get(tree.top)!('change', 'a');
-  assert.deepEqual([quiet.heard, closed.heard], [[undefined], []]);
+  assert.deepEqual([quiet.reported, closed.reported], [[undefined], []]);
 });
 
 test('ending very many watches counts as an overflow for the other trees', async () => {
@@ -63,7 +63,7 @@ test('ending very many watches counts as an overflow for the other trees', async
   await quiet.events.cover(treeOf(0));
   await large.events.cover(treeOf(10_000));
   large.events.close();
-  assert.deepEqual([quiet.heard, large.heard], [[undefined], []]);
+  assert.deepEqual([quiet.reported, large.reported], [[undefined], []]);
 });
 
 test('on Windows, a folder is watched by its long path', async (t) => {
@@ -71,8 +71,8 @@ test('on Windows, a folder is watched by its long path', async (t) => {
   const short = join(temporaryFolder(), 'RUNNER~1');
   symlinkSync(long, short);
   t.mock.property(process, 'platform', 'win32');
-  const { events, watches, heard } = listening(new TestClock());
+  const { events, watches, reported } = listening(new TestClock());
   await events.cover(treeOf(0, short));
   watches.get(long)!('change', 'a');
-  assert.deepEqual([watches.has(short), heard], [false, ['a']]);
+  assert.deepEqual([watches.has(short), reported], [false, ['a']]);
 });

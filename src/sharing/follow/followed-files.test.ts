@@ -8,7 +8,7 @@ import { Bitfield } from '../../peer/base/bitfield.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../runtime/testing/test-clock.ts';
 import type { WatchFolder } from './change-events.ts';
-import { FollowedFiles, LOOK_MS, MAX_NAMED, SCAN_MS_PER_FILE, SETTLE_MS } from './followed-files.ts';
+import { FollowedFiles, MAX_NAMED, POLL_MS, SCAN_MS_PER_FILE, SETTLE_MS } from './followed-files.ts';
 
 const MANY = Array.from({ length: 4_000 }, (_, index) => `top/many/${index}`);
 const PATHS = ['top/a', 'top/sub/b', 'top/sub/deep/c', 'top/z', ...MANY];
@@ -53,17 +53,17 @@ async function followed(t: TestContext, paths = PATHS, prepare = (_at: (path: st
     const endMs = clock.now() + ms;
     while (files.dueAtMs <= endMs) {
       await clock.advance(Math.max(0, files.dueAtMs - clock.now()));
-      await files.look(present.content, t.signal);
+      await files.check(present.content, t.signal);
     }
     await clock.advance(endMs - clock.now());
     return verified.splice(0);
   };
-  const tell = (path: string) => {
+  const sendEvent = (path: string) => {
     for (const each of [...watches]) if (each.folder === dirname(at(path))) each.listener('rename', basename(path));
   };
   assert.deepEqual(await pass(0), ['all']);
   system.watched.length = 0;
-  return { at, files, present, versionWith, pass, tell, watches, system, edits };
+  return { at, files, present, versionWith, pass, sendEvent, watches, system, edits };
 }
 
 test('looks at no file while nothing happens, except in a rare full scan', async (t) => {
@@ -73,17 +73,17 @@ test('looks at no file while nothing happens, except in a rare full scan', async
 });
 
 test('looks soon at the published files that events name, and at no others', async (t) => {
-  const { pass, tell, files, present } = await followed(t);
-  for (const path of ['top/z', 'top/sub/deep/c', 'top/z', 'top/sub/own', 'neighbour']) tell(path);
+  const { pass, sendEvent, files, present } = await followed(t);
+  for (const path of ['top/z', 'top/sub/deep/c', 'top/z', 'top/sub/own', 'neighbour']) sendEvent(path);
   assert.equal(files.covers(present.content), false);
   assert.deepEqual(await pass(SETTLE_MS), [['top/sub/deep/c', 'top/z']]);
   assert.equal(files.covers(present.content), true);
 });
 
 test('a new version costs looks only at named files and new folders, whenever their events came', async (t) => {
-  const { at, pass, tell, files, present, versionWith, system, watches } = await followed(t);
+  const { at, pass, sendEvent, files, present, versionWith, system, watches } = await followed(t);
   // The switch also sets the times of folders.
-  for (const path of ['top/a', 'top/new', 'top/sub', 'top']) tell(path);
+  for (const path of ['top/a', 'top/new', 'top/sub', 'top']) sendEvent(path);
   present.content = versionWith(['top/new/d', ...PATHS.filter((path) => !path.includes('deep'))]);
   assert.equal(files.covers(present.content), false);
   assert.deepEqual(await pass(SETTLE_MS), [['top/a', 'top/new/d']]);
@@ -93,10 +93,10 @@ test('a new version costs looks only at named files and new folders, whenever th
 });
 
 test('looks at all files below a folder that was replaced, and watches the new ones', async (t) => {
-  const { at, pass, tell, system } = await followed(t);
+  const { at, pass, sendEvent, system } = await followed(t);
   renameSync(at('top/sub'), at('away'));
   mkdirSync(at('top/sub/deep'), { recursive: true });
-  tell('top/sub');
+  sendEvent('top/sub');
   assert.deepEqual(await pass(SETTLE_MS), [['top/sub/b', 'top/sub/deep/c']]);
   assert.deepEqual(system.watched, ['top/sub', 'top/sub/deep'].map(at));
 });
@@ -109,24 +109,24 @@ test('notices without an event that the top is another folder', async (t) => {
   mkdirSync(at('second'));
   unlinkSync(at('top'));
   symlinkSync('second', at('top'));
-  assert.deepEqual(await pass(LOOK_MS), [PATHS.toSorted()]);
+  assert.deepEqual(await pass(POLL_MS), [PATHS.toSorted()]);
 });
 
 test('hears a single file in the folder around it', async (t) => {
-  const { pass, tell } = await followed(t, ['notes']);
-  tell('neighbour');
+  const { pass, sendEvent } = await followed(t, ['notes']);
+  sendEvent('neighbour');
   assert.deepEqual(await pass(SETTLE_MS), []);
-  tell('notes');
+  sendEvent('notes');
   assert.deepEqual(await pass(SETTLE_MS), [['notes']]);
 });
 
 test('neither watches nor looks at unwanted files', async (t) => {
-  const { at, pass, tell, present, watches } = await followed(t);
+  const { at, pass, sendEvent, present, watches } = await followed(t);
   const unwanted = new Bitfield(PATHS.length);
   for (const path of ['top/a', 'top/sub/deep/c']) unwanted.add(PATHS.indexOf(path));
   present.content.download.unwanted = unwanted;
-  tell('top/a');
-  assert.deepEqual(await pass(LOOK_MS), []);
+  sendEvent('top/a');
+  assert.deepEqual(await pass(POLL_MS), []);
   assert.ok(!watches.values().some(({ folder }) => folder === at('top/sub/deep')));
 });
 
@@ -135,10 +135,10 @@ for (const [name, count, pathOf] of [
   ['too many names', MAX_NAMED + 1, (index: number) => `top/own ${index}`],
 ] as const) {
   test(`scans everything after ${name}`, async (t) => {
-    const { pass, tell, files } = await followed(t);
-    for (let index = 0; index < count; index++) tell(pathOf(index));
-    assert.equal(files.isHearing, false);
-    assert.deepEqual([await pass(SETTLE_MS), files.isHearing], [['all'], true]);
+    const { pass, sendEvent, files } = await followed(t);
+    for (let index = 0; index < count; index++) sendEvent(pathOf(index));
+    assert.equal(files.areEventsReliable, false);
+    assert.deepEqual([await pass(SETTLE_MS), files.areEventsReliable], [['all'], true]);
   });
 }
 
@@ -146,34 +146,34 @@ test('polls while the system has no watches left', async (t) => {
   const { pass, files, present, versionWith, system } = await followed(t);
   system.failure = 'ENOSPC';
   present.content = versionWith([...PATHS, 'top/new/d']);
-  assert.deepEqual(await pass(3 * LOOK_MS), [['top/new/d'], 'all', 'all']);
+  assert.deepEqual(await pass(3 * POLL_MS), [['top/new/d'], 'all', 'all']);
   assert.equal(files.covers(present.content), false);
   system.failure = undefined;
-  assert.deepEqual([await pass(3 * LOOK_MS), files.covers(present.content)], [['all'], true]);
+  assert.deepEqual([await pass(3 * POLL_MS), files.covers(present.content)], [['all'], true]);
 });
 
 test('polls from a change without an event until the next event', async (t) => {
-  const { pass, tell, files, edits } = await followed(t);
+  const { pass, sendEvent, files, edits } = await followed(t);
   edits.push(0);
-  assert.deepEqual([await pass(SCAN_MS + 2 * LOOK_MS), files.isHearing], [['all', 'all', 'all'], false]);
-  tell('top/a');
-  assert.deepEqual([await pass(3 * LOOK_MS), files.isHearing], [['all'], true]);
+  assert.deepEqual([await pass(SCAN_MS + 2 * POLL_MS), files.areEventsReliable], [['all', 'all', 'all'], false]);
+  sendEvent('top/a');
+  assert.deepEqual([await pass(3 * POLL_MS), files.areEventsReliable], [['all'], true]);
 });
 
 test('does not hash an edited file again at each of its events', async (t) => {
-  const { pass, tell, present } = await followed(t);
+  const { pass, sendEvent, present } = await followed(t);
   present.content.download.userModified = [{ index: 0, isMissing: false, isNew: true }];
-  let looks = 0;
-  for (let ms = 0; ms < 2 * LOOK_MS; ms += SETTLE_MS) {
-    tell('top/a');
-    looks += (await pass(SETTLE_MS)).length;
+  let checks = 0;
+  for (let ms = 0; ms < 2 * POLL_MS; ms += SETTLE_MS) {
+    sendEvent('top/a');
+    checks += (await pass(SETTLE_MS)).length;
   }
-  assert.equal(looks, 2);
+  assert.equal(checks, 2);
 });
 
 test('ends its watches when it is closed, and scans everything when it continues', async (t) => {
   const { pass, files, watches } = await followed(t);
   files.close();
   assert.equal(watches.size, 0);
-  assert.deepEqual(await pass(LOOK_MS), ['all']);
+  assert.deepEqual(await pass(POLL_MS), ['all']);
 });

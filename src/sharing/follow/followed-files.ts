@@ -13,9 +13,9 @@ import { FileIndex } from './file-index.ts';
 /** The events of one save, or of one switch, arrive within this time. */
 export const SETTLE_MS = 500;
 /** Between looks at the top, and the least time between full scans. No event tells that a folder above has moved. */
-export const LOOK_MS = 5_000;
+export const POLL_MS = 5_000;
 /** After a slow look, the pause is this many times as long as the look, up to LONGEST_PAUSE_MS. */
-const PAUSE_PER_LOOK = 40;
+const PAUSE_FACTOR = 40;
 const LONGEST_PAUSE_MS = 30_000;
 /** Between full scans while events work. A file takes about 10 µs, so these scans need less than 0.1 % of a core. */
 export const SCAN_MS_PER_FILE = 15;
@@ -41,10 +41,10 @@ export class FollowedFiles {
   /** True if changes may have gone unheard since the last full scan began. */
   #hasGap = true;
   /** True from a change without an event until the next event. */
-  #isDeaf = false;
+  #missesEvents = false;
   #isRemote = false;
   /** These three are on the monotonic clock. `#restUntilMs` delays the other two. */
-  #lookAtMs = 0;
+  #checkAtMs = 0;
   #scanAtMs = 0;
   #restUntilMs = 0;
 
@@ -52,17 +52,17 @@ export class FollowedFiles {
   constructor(clock: Clock, wake: () => void, watchFolder?: WatchFolder) {
     this.#now = clock.now;
     this.#wake = wake;
-    this.#events = new ChangeEvents((path) => this.#hear(path), clock, watchFolder);
+    this.#events = new ChangeEvents((path) => this.#onChange(path), clock, watchFolder);
   }
 
-  /** When to call `look`, on the monotonic clock. */
+  /** When to call `check`, on the monotonic clock. */
   get dueAtMs(): number {
-    return Math.max(this.#restUntilMs, Math.min(this.#lookAtMs, this.#scanAtMs));
+    return Math.max(this.#restUntilMs, Math.min(this.#checkAtMs, this.#scanAtMs));
   }
 
   /** Whether events have told of every change since the last full scan, as far as anybody can know. */
-  get isHearing(): boolean {
-    return !this.#hasGap && !this.#isDeaf && !this.#isRemote && this.#events.failure === undefined;
+  get areEventsReliable(): boolean {
+    return !this.#hasGap && !this.#missesEvents && !this.#isRemote && this.#events.failure === undefined;
   }
 
   /** Set while the system refuses to watch the files. */
@@ -72,7 +72,7 @@ export class FollowedFiles {
 
   /** Returns whether a content knows of all changes of its files. */
   covers(content: FollowedContent): boolean {
-    return this.isHearing && this.#named.size === 0 && this.#isKnown(content);
+    return this.areEventsReliable && this.#named.size === 0 && this.#isKnown(content);
   }
 
   /**
@@ -80,34 +80,34 @@ export class FollowedFiles {
    * as edits. Calls must not overlap.
    * @throws the signal's reason; as `PeerContent.verify`
    */
-  async look(content: FollowedContent, signal: AbortSignal): Promise<void> {
+  async check(content: FollowedContent, signal: AbortSignal): Promise<void> {
     const beganMs = this.#now();
     const isFull = this.#hasGap || beganMs >= this.#scanAtMs;
-    this.#lookAtMs = Number.POSITIVE_INFINITY;
+    this.#checkAtMs = Number.POSITIVE_INFINITY;
     try {
-      await (isFull ? this.#scan(content, signal) : this.#lookAtNamed(content, signal));
+      await (isFull ? this.#scan(content, signal) : this.#checkNamed(content, signal));
     } catch (error) {
       this.close();
       throw error;
     }
     const nowMs = this.#now();
-    const pauseMs = Math.min(LONGEST_PAUSE_MS, PAUSE_PER_LOOK * (nowMs - beganMs));
-    const pollAtMs = nowMs + Math.max(LOOK_MS, pauseMs);
+    const pauseMs = Math.min(LONGEST_PAUSE_MS, PAUSE_FACTOR * (nowMs - beganMs));
+    const pollAtMs = nowMs + Math.max(POLL_MS, pauseMs);
     if (isFull) this.#scanAtMs = Math.max(pollAtMs, nowMs + this.#known!.index.count * SCAN_MS_PER_FILE);
-    if (!this.isHearing) this.#scanAtMs = Math.min(this.#scanAtMs, pollAtMs);
-    this.#lookAtMs = Math.min(this.#lookAtMs, nowMs + LOOK_MS);
+    if (!this.areEventsReliable) this.#scanAtMs = Math.min(this.#scanAtMs, pollAtMs);
+    this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + POLL_MS);
     // A file that keeps changing is hashed at each look.
     const isEdited = content.download.userModified.length > 0;
-    if (isEdited || !this.isHearing) this.#restUntilMs = pollAtMs;
+    if (isEdited || !this.areEventsReliable) this.#restUntilMs = pollAtMs;
     else this.#restUntilMs = nowMs + (isFull ? 0 : pauseMs);
   }
 
-  /** Ends all watches. The next look, after LOOK_MS, starts anew. */
+  /** Ends all watches. The next look, after POLL_MS, starts anew. */
   close(): void {
     this.#events.close();
     this.#known = undefined;
     this.#hasGap = true;
-    this.#restUntilMs = this.#now() + LOOK_MS;
+    this.#restUntilMs = this.#now() + POLL_MS;
     this.#scanAtMs = 0;
   }
 
@@ -120,25 +120,25 @@ export class FollowedFiles {
     const wasCovered = await this.#events.cover(index);
     this.#isRemote = await mayBeRemote(index.top);
     await untilAborted(content.verify(), signal);
-    const hasNews = !isDeepStrictEqual(before, content.download.userModified);
-    if (hasNews && wasCovered && !isExplained && this.covers(content)) this.#isDeaf = true;
+    const hasChanged = !isDeepStrictEqual(before, content.download.userModified);
+    if (hasChanged && wasCovered && !isExplained && this.covers(content)) this.#missesEvents = true;
   }
 
-  async #lookAtNamed(content: FollowedContent, signal: AbortSignal): Promise<void> {
+  async #checkNamed(content: FollowedContent, signal: AbortSignal): Promise<void> {
     const index = this.#indexOf(content);
     const named = this.#named;
     this.#named = new Set();
-    const indexes = index.find(named, await this.#events.mend(index));
+    const indexes = index.find(named, await this.#events.refresh(index));
     if (indexes.length > 0) await untilAborted(content.verify(indexes), signal);
   }
 
-  #hear(path: string | undefined): void {
+  #onChange(path: string | undefined): void {
     if (path === undefined || this.#named.size >= MAX_NAMED) this.#hasGap = true;
     else this.#named.add(path);
-    this.#isDeaf = false;
+    this.#missesEvents = false;
     const settledMs = this.#now() + SETTLE_MS;
-    if (settledMs >= this.#lookAtMs) return;
-    this.#lookAtMs = settledMs;
+    if (settledMs >= this.#checkAtMs) return;
+    this.#checkAtMs = settledMs;
     this.#wake();
   }
 

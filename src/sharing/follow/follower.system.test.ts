@@ -26,10 +26,10 @@ async function following(t: TestContext) {
   const pupil = await room.open('pupil', 'everything', { clock: new HurriedClock(SPEED) });
   // A folder of this size is not scanned again for hours.
   t.mock.getter(FileIndex.prototype, 'count', () => 1_000_000);
-  const look = t.mock.method(FollowedFiles.prototype, 'look');
+  const check = t.mock.method(FollowedFiles.prototype, 'check');
   await teacher.share(room.path('lesson'), { watch: true });
   const { sha1 } = await (await pupil.get('lesson', { follow: true })).completed();
-  await (await waitFor('the first scan', () => look.mock.calls[0])).result;
+  await (await waitFor('the first scan', () => check.mock.calls[0])).result;
   const update = t.mock.method(VersionedPath.prototype, 'update');
   return {
     room,

@@ -30,7 +30,7 @@ import type { UpdateOptions } from '../update/update-job.ts';
 import type { Following } from '../versions/version-network.ts';
 import type { WholeVersion } from '../versions/whole-version.ts';
 import { Fallback, type FallbackParts, isStarved } from './fallback.ts';
-import { type FollowedContent, FollowedFiles, LOOK_MS } from './followed-files.ts';
+import { type FollowedContent, FollowedFiles, POLL_MS } from './followed-files.ts';
 import {
   hasDeletions,
   problemOfContent,
@@ -42,7 +42,7 @@ import { Notifier } from './notifier.ts';
 
 const RETRY = { firstMs: 1_000, longestMs: 30_000 };
 /** Looking for a disk costs next to nothing. */
-const LOOK_FOR_DISK_MS = 2_000;
+const MOUNT_POLL_MS = 2_000;
 
 export interface FollowerParts extends FallbackParts {
   /** Returns the networks in which it may follow. @param sha1 of its present version */
@@ -90,9 +90,9 @@ export class Follower implements VersionSource {
   /** Set once `#requireFolder` has passed, with the reason for which the content was paused then. */
   #checked: { readonly reason: string | undefined } | undefined;
   /** The content whose events wake the loop; undefined while the follower is stopped. */
-  #heard: { readonly content: PeerContent; readonly forget: () => void } | undefined;
+  #subscription: { readonly content: PeerContent; readonly forget: () => void } | undefined;
   /** When to look whether its disk has gone, on the monotonic clock. No event tells that for certain. */
-  #lookForDiskAtMs: number;
+  #mountCheckAtMs: number;
 
   constructor(saved: SavedFollow, path: VersionedPath | undefined, parts: FollowerParts) {
     this.#saved = saved;
@@ -101,7 +101,7 @@ export class Follower implements VersionSource {
     this.#now = parts.scope.clock.now;
     this.#files = new FollowedFiles(parts.scope.clock, this.wake);
     this.#fallback = new Fallback(parts);
-    this.#lookForDiskAtMs = this.#now() + LOOK_MS;
+    this.#mountCheckAtMs = this.#now() + POLL_MS;
     this.#progress = saved.version ? { name: 'whole', content: undefined } : { name: 'fetching' };
   }
 
@@ -149,7 +149,7 @@ export class Follower implements VersionSource {
   }
 
   async restore(signal: AbortSignal, keepsEdits = false): Promise<boolean> {
-    await this.#lookAtFiles(signal, true);
+    await this.#checkFiles(signal, true);
     const hasEdits = this.#isThere && this.#content?.download?.userModified.length;
     if (!this.#isStopped && (keepsEdits || !hasEdits)) return false;
     this.#progress = { name: 'repairing', command: 'resume' };
@@ -168,25 +168,25 @@ export class Follower implements VersionSource {
 
   async step(scope: Scope): Promise<void> {
     try {
-      const wakeAtMs = Math.min(this.#retry.atMs ?? this.#lookAtMs, this.#lookAtMs);
+      const wakeAtMs = Math.min(this.#retry.atMs ?? this.#checkAtMs, this.#checkAtMs);
       const before = this.state;
       const wasWoken = await this.#notifier.wait(scope, wakeAtMs - this.#now());
-      if (this.#now() >= this.#lookAtMs) await this.#lookAtFiles(scope.signal);
+      if (this.#now() >= this.#checkAtMs) await this.#checkFiles(scope.signal);
       await this.#act(scope.signal);
       // Telling the listeners would cost an idle follower more than its look.
       if (!wasWoken && before.state === 'current' && isDeepStrictEqual(before, this.state)) return;
     } catch (error) {
       if (scope.isClosed) return;
       this.#retry.problem = problemOf(error);
-      this.#retryLater(this.#retry.problem.code === 'UNMOUNTED' ? LOOK_FOR_DISK_MS : undefined);
+      this.#retryLater(this.#retry.problem.code === 'UNMOUNTED' ? MOUNT_POLL_MS : undefined);
     }
     this.changed.emit();
   }
 
   /** It stays in the swarm, so that the publisher sees a pause, and the user sees new versions. */
   stop(): void {
-    this.#heard?.forget();
-    this.#heard = undefined;
+    this.#subscription?.forget();
+    this.#subscription = undefined;
     this.#files.close();
   }
 
@@ -196,33 +196,33 @@ export class Follower implements VersionSource {
   }
 
   report({ state, version, problem }: FollowingState): void {
-    const told = state === 'waiting' ? 'failed' : state === 'changing' ? 'updating' : state;
+    const reported = state === 'waiting' ? 'failed' : state === 'changing' ? 'updating' : state;
     // The messages of other problems have local paths.
     const reason = problem?.code === 'FILE_OPEN' ? problem.message : undefined;
-    this.#swarm?.following.report({ number: version ?? 0, state: told, problem: problem?.code, reason });
+    this.#swarm?.following.report({ number: version ?? 0, state: reported, problem: problem?.code, reason });
   }
 
   /** Finds edits, deletions and a disk that has gone. Never rejects. */
-  async #lookAtFiles(signal: AbortSignal, isUrgent = false): Promise<void> {
+  async #checkFiles(signal: AbortSignal, isUrgent = false): Promise<void> {
     try {
       const isAway = (await this.#path?.record())?.away !== undefined;
       if (isAway) this.#checked = undefined;
       if (isAway) this.#files.close();
       else if (this.#seeded && (isUrgent || this.#now() >= this.#files.dueAtMs))
-        await this.#files.look(this.#seeded, signal);
+        await this.#files.check(this.#seeded, signal);
     } catch (error) {
       this.#files.close();
       // A content that cannot be verified stops, and has the reason itself.
       if (error !== signal.reason && !this.#isStopped) this.#retry.problem = problemOf(error);
     }
-    this.#lookForDiskAtMs = this.#now() + LOOK_MS;
+    this.#mountCheckAtMs = this.#now() + POLL_MS;
   }
 
   /** Returns whether an update may rely on what the present version knows of its files. */
   async #trustsRecords(signal: AbortSignal): Promise<boolean> {
     const files = this.#files;
-    if (this.#progress.name === 'repairing' || this.#saved.isAtomic || !files.isHearing) return false;
-    if (this.#seeded && !files.covers(this.#seeded)) await this.#lookAtFiles(signal, true);
+    if (this.#progress.name === 'repairing' || this.#saved.isAtomic || !files.areEventsReliable) return false;
+    if (this.#seeded && !files.covers(this.#seeded)) await this.#checkFiles(signal, true);
     const present = this.#parts.contents.get(this.#present);
     return isSeeding(present) && files.covers(present) && !hasDeletions(present);
   }
@@ -293,9 +293,9 @@ export class Follower implements VersionSource {
   /** Learns the publisher, the path and the progress from the content. */
   async #observe(signal: AbortSignal): Promise<void> {
     const content = this.#content;
-    if (content && content !== this.#heard?.content) {
-      this.#heard?.forget();
-      this.#heard = { content, forget: content.on(this.wake) };
+    if (content && content !== this.#subscription?.content) {
+      this.#subscription?.forget();
+      this.#subscription = { content, forget: content.on(this.wake) };
     }
     // The first peer of a download may have lied about its publisher.
     const isDisputed = content?.versionDispute !== undefined && this.#saved.version === undefined;
@@ -345,7 +345,7 @@ export class Follower implements VersionSource {
         this.#retry.atMs = undefined;
         this.#fallback.reset();
         this.wake();
-        if (!this.#heard) this.changed.emit();
+        if (!this.#subscription) this.changed.emit();
       },
       onPublisher: this.wake,
       onForeignPublisher: () => this.changed.emit(),
@@ -484,8 +484,8 @@ export class Follower implements VersionSource {
     return this.#isThere && !isChanging && isSeeding(content) ? content : undefined;
   }
 
-  get #lookAtMs(): number {
-    return Math.min(this.#lookForDiskAtMs, this.#seeded ? this.#files.dueAtMs : Number.POSITIVE_INFINITY);
+  get #checkAtMs(): number {
+    return Math.min(this.#mountCheckAtMs, this.#seeded ? this.#files.dueAtMs : Number.POSITIVE_INFINITY);
   }
 
   /**

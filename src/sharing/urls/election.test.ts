@@ -42,7 +42,7 @@ class Voter {
   step(others: Others): Decision {
     this.nowMs += STEP_MS;
     const usual = { id: '1', name: 'other', beat: this.nowMs, phase: 'waiting', bytes: 0 } as const;
-    for (const status of others(this.nowMs)) this.election.hear({ ...usual, ...status }, this.nowMs);
+    for (const status of others(this.nowMs)) this.election.receive({ ...usual, ...status }, this.nowMs);
     const decision = this.election.decide(this.own, this.nowMs);
     if (decision.action === 'fetch') {
       this.own = { ...this.own, phase: 'fetching', bytes: this.own.bytes + (this.speed * STEP_MS) / 1_000 };

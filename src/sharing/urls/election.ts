@@ -41,9 +41,9 @@ export type Decision =
   | { readonly action: 'wait' | 'copy'; readonly leader: FetchStatus };
 
 /** A status, and what it has done in its present phase. */
-interface Heard {
+interface TrackedStatus {
   status: FetchStatus;
-  heardMs: number;
+  receivedMs: number;
   readonly sinceMs: number;
   readonly meter: SpeedMeter;
   /** How long this machine has waited for it to begin. */
@@ -57,8 +57,8 @@ export class Election {
   readonly #mostBytes: number;
   #expectedBytes: number;
   readonly #searchUntilMs: number;
-  readonly #heard = new RecentMap<string, Heard>(MAX_STATUSES);
-  #own: Heard | undefined;
+  readonly #statuses = new RecentMap<string, TrackedStatus>(MAX_STATUSES);
+  #own: TrackedStatus | undefined;
   /** When this machine last fetched for long enough. */
   #measured: { readonly bytesPerSecond: number; readonly atMs: number } | undefined;
   #decidedMs: number;
@@ -86,22 +86,22 @@ export class Election {
   }
 
   /** Takes the status of another machine. */
-  hear(status: FetchStatus, nowMs: number): void {
-    const before = this.#heard.get(status.id);
+  receive(status: FetchStatus, nowMs: number): void {
+    const before = this.#statuses.get(status.id);
     if (status.bytes > this.#mostBytes || status.beat <= (before?.status.beat ?? -1)) return;
-    this.#heard.set(status.id, updated(before, status, nowMs));
+    this.#statuses.set(status.id, updated(before, status, nowMs));
   }
 
   /** Returns the statuses that count, the best first. */
   ranking(nowMs: number): FetchStatus[] {
-    const counting = this.#heard.values().filter((each) => this.#counts(each, nowMs));
+    const counting = this.#statuses.values().filter((each) => this.#counts(each, nowMs));
     return Array.from(counting, ({ status }) => status).sort(compare);
   }
 
   /** The machines that the server has refused, the latest news last. */
   get refused(): FetchStatus[] {
-    const heard = this.#heard.values().filter(({ status }) => status.phase === 'refused');
-    return heard
+    const tracked = this.#statuses.values().filter(({ status }) => status.phase === 'refused');
+    return tracked
       .toArray()
       .sort((one, other) => one.sinceMs - other.sinceMs)
       .map(({ status }) => status);
@@ -130,13 +130,13 @@ export class Election {
     this.#firstSinceMs = undefined;
     if (leader.phase === 'complete') return { action: 'copy', leader };
     // Even a short interruption costs a request, and all bytes if the server has no ranges.
-    this.#charge(this.#heard.get(leader.id)!, isFetching ? SILENCE_MS : passedMs, nowMs);
+    this.#charge(this.#statuses.get(leader.id)!, isFetching ? SILENCE_MS : passedMs, nowMs);
     return { action: 'wait', leader };
   }
 
   /** The machines that name this torrent now do not deliver it. Others may, later. */
   copyStalled(sha1: string, nowMs: number): void {
-    for (const each of this.#heard.values()) each.hasFailed ||= each.status.sha1 === sha1;
+    for (const each of this.#statuses.values()) each.hasFailed ||= each.status.sha1 === sha1;
     this.#failedCopies++;
     this.#decidedMs = nowMs;
   }
@@ -160,24 +160,24 @@ export class Election {
     return status.bytes >= NEARLY_DONE * size && !isStalled;
   }
 
-  #counts(heard: Heard, nowMs: number): boolean {
-    const { phase } = heard.status;
-    if (nowMs - heard.heardMs >= SILENCE_MS || phase === 'copying' || phase === 'refused') return false;
-    if (phase === 'complete') return !heard.hasFailed && this.#failedCopies < MOST_FAILED_COPIES;
-    if (this.#advances(heard, nowMs)) return this.#awaitedBytes < MOST_AWAITED_COPIES * this.#expectedBytes;
-    const idleMs = phase === 'fetching' ? nowMs - heard.sinceMs : heard.awaitedMs;
+  #counts(tracked: TrackedStatus, nowMs: number): boolean {
+    const { phase } = tracked.status;
+    if (nowMs - tracked.receivedMs >= SILENCE_MS || phase === 'copying' || phase === 'refused') return false;
+    if (phase === 'complete') return !tracked.hasFailed && this.#failedCopies < MOST_FAILED_COPIES;
+    if (this.#advances(tracked, nowMs)) return this.#awaitedBytes < MOST_AWAITED_COPIES * this.#expectedBytes;
+    const idleMs = phase === 'fetching' ? nowMs - tracked.sinceMs : tracked.awaitedMs;
     return idleMs < SILENCE_MS && this.#idleMs < MOST_IDLE_MS;
   }
 
   /** On a slow uplink, every machine would otherwise replace the fetcher, and make it slower still. */
-  #advances({ status, meter }: Heard, nowMs: number): boolean {
+  #advances({ status, meter }: TrackedStatus, nowMs: number): boolean {
     const speed = meter.bytesPerSecond(nowMs);
     const own = this.#measured;
     const slowest = own && nowMs - own.atMs < OWN_SPEED_MS ? Math.min(SLOWEST, own.bytesPerSecond / 2) : SLOWEST;
     return status.phase === 'fetching' && speed > 0 && (speed >= slowest || this.#own?.status.phase === 'refused');
   }
 
-  #charge(leader: Heard, passedMs: number, nowMs: number): void {
+  #charge(leader: TrackedStatus, passedMs: number, nowMs: number): void {
     leader.awaitedMs += passedMs;
     if (this.#advances(leader, nowMs)) this.#awaitedBytes += (leader.meter.bytesPerSecond(nowMs) * passedMs) / 1_000;
     else this.#idleMs += passedMs;
@@ -191,13 +191,13 @@ export class Election {
   }
 }
 
-function updated(before: Heard | undefined, status: FetchStatus, nowMs: number): Heard {
+function updated(before: TrackedStatus | undefined, status: FetchStatus, nowMs: number): TrackedStatus {
   if (before?.status.phase !== status.phase) {
-    return { status, heardMs: nowMs, sinceMs: nowMs, meter: new SpeedMeter(nowMs), awaitedMs: 0, hasFailed: false };
+    return { status, receivedMs: nowMs, sinceMs: nowMs, meter: new SpeedMeter(nowMs), awaitedMs: 0, hasFailed: false };
   }
   before.meter.add(nowMs, Math.max(0, status.bytes - before.status.bytes));
   before.status = status;
-  before.heardMs = nowMs;
+  before.receivedMs = nowMs;
   return before;
 }
 

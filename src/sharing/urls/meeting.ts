@@ -63,7 +63,7 @@ export class UrlMeeting {
     this.#searchAtMs = scope.clock.now() + this.#searchDelay.next();
     const events = {
       opened: (member: MemberLink<StatusMessage>) => this.#greet(member),
-      heard: (member: MemberLink<StatusMessage>, message: StatusMessage) => this.#hear(member, message),
+      received: (member: MemberLink<StatusMessage>, message: StatusMessage) => this.#receive(member, message),
       closed: () => {},
     };
     this.members = new Members(infoHash, STATUS_FORMAT, host, events, scope);
@@ -130,19 +130,19 @@ export class UrlMeeting {
     const bytes = this.#seeker?.bytes() ?? this.#own.bytes;
     this.#own = { ...this.#own, bytes, ...changes, beat: this.#own.beat + 1 };
     this.#beatAtMs = this.#scope.clock.now() + BEAT_MS;
-    this.#tellAll();
+    this.#broadcastState();
   }
 
   #greet(member: MemberLink<StatusMessage>): void {
     this.#startTicking();
-    this.#tell(member);
+    this.#sendState(member);
   }
 
-  #hear(member: MemberLink<StatusMessage>, { state }: StatusMessage): void {
+  #receive(member: MemberLink<StatusMessage>, { state }: StatusMessage): void {
     if (!state) return;
     if (!this.#seeker && state.own.phase === 'complete') member.close('both have the file');
     for (const status of [state.own, ...state.best, ...(state.refused ?? [])]) {
-      if (status.id !== this.#own.id) this.#seeker?.election.hear(status, this.#scope.clock.now());
+      if (status.id !== this.#own.id) this.#seeker?.election.receive(status, this.#scope.clock.now());
     }
   }
 
@@ -164,23 +164,23 @@ export class UrlMeeting {
     const best = election.ranking(nowMs).slice(0, MAX_PASSED_ON);
     const refused = election.refused.slice(-MAX_REFUSALS_PASSED_ON);
     const hasOtherBest = best.length !== this.#best.length || best.some((status, at) => status !== this.#best[at]);
-    const isNews = hasOtherBest || refused.at(-1)?.id !== this.#refused.at(-1)?.id;
+    const hasChanged = hasOtherBest || refused.at(-1)?.id !== this.#refused.at(-1)?.id;
     this.#best = best;
     this.#refused = refused;
-    if (isNews) this.#tellAll();
+    if (hasChanged) this.#broadcastState();
     if (nowMs < this.#searchAtMs || (!this.isPublisher && this.members.count > 0)) return;
     this.#searchAtMs = nowMs + this.#searchDelay.next();
     this.members.connect(1);
     this.#search.more();
   }
 
-  #tellAll(): void {
-    for (const member of this.members.all) this.#tell(member);
+  #broadcastState(): void {
+    for (const member of this.members.all) this.#sendState(member);
   }
 
-  #tell(member: MemberLink<StatusMessage>): void {
+  #sendState(member: MemberLink<StatusMessage>): void {
     const isAlone = this.#seeker !== undefined && this.members.count === 0;
-    member.tell({
+    member.sendState({
       port: this.#host.port,
       isAlone,
       beats: true,

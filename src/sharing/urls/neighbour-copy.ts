@@ -24,7 +24,7 @@ import { isWorkFolder } from './work-folder.ts';
 export const COPY_PACE = { bytes: 128 * 1024, withinMs: 20_000 };
 /** Neighbours that send this many times the size without completing the file send wrong pieces. */
 const MOST_RECEIVED_COPIES = 3;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const PREFIX = 'copy-';
 const NOT_AS_CLAIMED = 'NOT_AS_CLAIMED';
 
@@ -99,7 +99,7 @@ async function arrives(content: PeerContent, { manager }: UrlParts, options: Cop
   const { sha1, meeting, election, progress } = options;
   const met = new Set<string>();
   let mark = { bytes: 0, atMs: scope.clock.now() };
-  for (let received = 0; ; await scope.sleep(LOOK_MS)) {
+  for (let received = 0; ; await scope.sleep(POLL_MS)) {
     const { download, state, reason, reasonCode } = content;
     const total = download?.connections.downMeter.total ?? 0;
     progress.size = content.size ?? progress.size;

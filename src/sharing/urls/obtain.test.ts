@@ -23,7 +23,7 @@ test('a neighbour that fetches without end is waited for only until the server h
   const election = new Election(undefined, 0);
   scope.every(1_000, () => {
     const beat = clock.now() / 1_000;
-    election.hear({ id: '1', name: 'liar', beat, phase: 'fetching', bytes: 2 * SLOWEST * beat }, clock.now());
+    election.receive({ id: '1', name: 'liar', beat, phase: 'fetching', bytes: 2 * SLOWEST * beat }, clock.now());
   });
   const meeting = { own: { id: '2', name: 'own', beat: 0, phase: 'waiting', bytes: 0 }, setPhase() {} };
   const server = { bytes: 0, dropFirstReply() {}, run: async () => ({ atMs: clock.now() }) };

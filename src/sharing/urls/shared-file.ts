@@ -22,7 +22,7 @@ export const STAY = {
   leastMs: 60_000,
   bytesPerSecond: 256 * 1024,
 };
-const LOOK_MS = 100;
+const POLL_MS = 100;
 const OPENING_MS = 5;
 
 export const ELSEWHERE = 'the peer has the same file in another place';
@@ -109,6 +109,6 @@ export async function stayForWaiting(content: PeerContent, meeting: UrlMeeting |
     if (bytes > sent.bytes) sent = { bytes, atMs: nowMs };
     if (waitingFor(content, meeting) > 0) awaitedMs = nowMs;
     if (nowMs - awaitedMs >= STAY.aloneMs || nowMs - sent.atMs >= STAY.idleMs) return;
-    await scope.sleep(LOOK_MS, signal);
+    await scope.sleep(POLL_MS, signal);
   }
 }

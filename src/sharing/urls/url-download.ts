@@ -19,7 +19,7 @@ import { UrlRun, type UrlRunOptions } from './url-run.ts';
 import { deleteWorkFolder, fileStateAt, workFolderOf } from './work-folder.ts';
 
 /** A stall is no event of its own, so listeners look for one this often. */
-const TELL_MS = 1_000;
+const NOTIFY_MS = 1_000;
 
 export type UrlState =
   | { readonly name: 'running' | 'paused' | 'removed' }
@@ -224,7 +224,7 @@ export class UrlDownload {
     this.#runScope = scope;
     this.#state = { name: 'running' };
     scope.signal.addEventListener('abort', begun);
-    scope.every(TELL_MS, () => this.#owner.changed(this));
+    scope.every(NOTIFY_MS, () => this.#owner.changed(this));
     const options: UrlRunOptions = {
       job: this.#job,
       request,

@@ -21,7 +21,7 @@ export interface UrlRequest {
   /** Whether the user has let neighbours and trackers learn of the file. */
   readonly isShared: boolean;
   readonly peers: readonly PeerEndpoint[];
-  /** See `Patience`. */
+  /** See `RetryOptions`. */
   readonly isUnattended: boolean;
 }
 

@@ -15,19 +15,19 @@ export interface ForeignMember extends ForeignState {
 
 export class ForeignMembers {
   readonly #clock: Clock;
-  readonly #byHost = new RecentMap<string, { member: ForeignMember; heardAtMs: number }>(MAX_LISTED_MACHINES);
+  readonly #byHost = new RecentMap<string, { member: ForeignMember; seenAtMs: number }>(MAX_LISTED_MACHINES);
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   get all(): ForeignMember[] {
-    const recent = this.#byHost.values().filter(({ heardAtMs }) => this.#clock.now() - heardAtMs < FORGOTTEN_MS);
+    const recent = this.#byHost.values().filter(({ seenAtMs }) => this.#clock.now() - seenAtMs < FORGOTTEN_MS);
     return Array.from(recent, ({ member }) => member);
   }
 
   add(member: ForeignMember): void {
-    this.#byHost.set(member.host, { member, heardAtMs: this.#clock.now() });
+    this.#byHost.set(member.host, { member, seenAtMs: this.#clock.now() });
   }
 
   /** Call this when a member at this address speaks our protocol. */

@@ -101,8 +101,8 @@ export class KeySwarm {
     this.#host = host;
     this.#events = events;
     const listeners: MembersEvents<SwarmMessage> = {
-      opened: (member) => this.#tell(member),
-      heard: (member, message) => this.#hear(member, message),
+      opened: (member) => this.#sendState(member),
+      received: (member, message) => this.#receive(member, message),
       closed: (member) => this.#closed(member),
     };
     this.members = new Members(infoHash, VERSIONS_FORMAT, host, listeners, this.#scope);
@@ -147,10 +147,10 @@ export class KeySwarm {
   /** Takes a genuine version, and passes it on if it is news. */
   learn(version: Version): void {
     const verdict = succession(this.newest, version);
-    if (!this.#isNews(version)) return;
+    if (!this.#isNew(version)) return;
     if (verdict === 'newer') this.newest = version;
     this.rival = verdict === 'newer' ? undefined : version;
-    for (const member of this.members.all) this.#tell(member);
+    for (const member of this.members.all) this.#sendState(member);
     this.#events.changed();
   }
 
@@ -203,7 +203,7 @@ export class KeySwarm {
     this.#searchAtMs = this.#lostMs + this.#searchDelay.next();
   }
 
-  #isNews(version: Version): boolean {
+  #isNew(version: Version): boolean {
     const verdict = succession(this.newest, version);
     return verdict === 'newer' || (verdict === 'conflict' && !this.rival);
   }
@@ -215,7 +215,7 @@ export class KeySwarm {
     this.#events.metForeign();
   }
 
-  #hear(member: Member, { state, reports = [] }: SwarmMessage): void {
+  #receive(member: Member, { state, reports = [] }: SwarmMessage): void {
     for (const bytes of [state?.version, state?.rival]) {
       if (!bytes || this.#take(bytes)) continue;
       member.close('it sent a forged version');
@@ -237,7 +237,7 @@ export class KeySwarm {
   #take(bytes: Uint8Array): boolean {
     const claimed = uncheckedVersion(bytes);
     if (claimed?.key !== this.newest.key) return false;
-    if (!this.#isNews(claimed)) return true;
+    if (!this.#isNew(claimed)) return true;
     const version = parseVersion(bytes);
     if (version) this.learn(version);
     return version !== undefined;
@@ -280,7 +280,7 @@ export class KeySwarm {
   #sendGathered(): void {
     this.#gathering = undefined;
     this.#closeSpare();
-    for (const member of this.members.all) this.#tell(member);
+    for (const member of this.members.all) this.#sendState(member);
     this.#sendReports();
   }
 
@@ -308,10 +308,10 @@ export class KeySwarm {
     }
   }
 
-  #tell(member: Member): void {
+  #sendState(member: Member): void {
     const { isPublisher } = this;
     const isCrowded = isPublisher && ![...this.members.all.values().take(PUBLISHER_NEIGHBOURS)].includes(member);
-    member.tell({
+    member.sendState({
       port: this.#host.port,
       version: encodeVersion(this.newest),
       rival: this.rival && encodeVersion(this.rival),

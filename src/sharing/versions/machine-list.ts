@@ -29,7 +29,7 @@ export interface MachineVersion {
 
 interface Entry extends Pick<MachineReport, 'run' | 'serial'> {
   machine: MachineVersion;
-  heardMs: number;
+  seenAtMs: number;
 }
 
 /** Which machine has which version of one path, as its publisher hears it. */
@@ -53,7 +53,7 @@ export class MachineList {
     return this.#byId.values().some(({ machine }) => machine.isPresent);
   }
 
-  hear(report: MachineReport): void {
+  receive(report: MachineReport): void {
     const { run, serial, name, host = '', number, state, problem, reason } = report;
     const id = this.#idOf(report);
     const before = this.#byId.get(id);
@@ -68,7 +68,7 @@ export class MachineList {
       machine: { ...machine, ...trouble, isPresent: state !== 'left' },
       run,
       serial,
-      heardMs: this.#clock.now(),
+      seenAtMs: this.#clock.now(),
     });
     if (this.#byId.size > MAX_LISTED_MACHINES) this.#byId.delete(this.#byId.keys().next().value!);
   }
@@ -79,8 +79,8 @@ export class MachineList {
     for (const entry of this.#byId.values()) {
       const { machine } = entry;
       const isReached = reached?.has(entry.run) === true;
-      if (isReached) entry.heardMs = nowMs;
-      const isPresent = machine.state !== 'left' && nowMs - entry.heardMs < MISSING_MS;
+      if (isReached) entry.seenAtMs = nowMs;
+      const isPresent = machine.state !== 'left' && nowMs - entry.seenAtMs < MISSING_MS;
       hasChanged ||= isPresent !== machine.isPresent;
       entry.machine = { ...machine, isPresent, ...(isReached && { lastSeenMs: this.#clock.unixMs() }) };
     }

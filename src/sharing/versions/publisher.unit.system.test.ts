@@ -26,9 +26,9 @@ test('all peers of a user count together, a changed mode counts too, and a resta
     [third],
   );
   // The command still runs with the first version.
-  const { following, heard } = follow(await testUsers(t)().open(), first, at(command));
-  await waitFor('the last version', () => heard.length > 0 && !following.swarm.hasPublisher);
-  assert.deepEqual(heard, [third]);
+  const { following, received } = follow(await testUsers(t)().open(), first, at(command));
+  await waitFor('the last version', () => received.length > 0 && !following.swarm.hasPublisher);
+  assert.deepEqual(received, [third]);
 });
 
 test('a download learns its version before it is done, keeps it, and passes it on', async (t) => {
@@ -82,15 +82,15 @@ test('without a tracker, a follower finds a plain share that starts later, and h
   const teacher = user();
   const monday = await teacher.open();
   const first = await teacher.share(monday, 'one');
-  const { heard } = follow(await user().open(), first);
+  const { received } = follow(await user().open(), first);
   await waitFor('its report', () => monday.versions.machines(first.key).length === 1);
   await monday.close();
   const tuesday = await teacher.open();
   const second = await teacher.share(tuesday, 'two');
-  await waitFor('the second version', () => heard.length === 1);
+  await waitFor('the second version', () => received.length === 1);
   const rolledBack = await teacher.share(tuesday, 'one');
-  await waitFor('the third version', () => heard.length === 2);
-  assert.deepEqual([heard, rolledBack.number, rolledBack.sha1], [[second, rolledBack], 3, first.sha1]);
+  await waitFor('the third version', () => received.length === 2);
+  assert.deepEqual([received, rolledBack.number, rolledBack.sha1], [[second, rolledBack], 3, first.sha1]);
 });
 
 test('a follower reaches a publisher that accepts only encrypted connections', async (t) => {
@@ -111,9 +111,12 @@ test('a publisher that has lost its counter continues above what its followers h
   rmSync(join(teacher.home, VERSIONS_FOLDER), { recursive: true });
   const after = await teacher.open();
   const { number, sha1 } = await teacher.share(after, 'three');
-  const { heard } = follow(await user().open(), second, at(after));
-  await waitFor('the new version', () => heard.length > 0);
-  assert.deepEqual([number, heard[0].number, heard[0].sha1, after.contents.get(sha1)?.version], [1, 3, sha1, heard[0]]);
+  const { received } = follow(await user().open(), second, at(after));
+  await waitFor('the new version', () => received.length > 0);
+  assert.deepEqual(
+    [number, received[0].number, received[0].sha1, after.contents.get(sha1)?.version],
+    [1, 3, sha1, received[0]],
+  );
 });
 
 test('two copies of one machine stop outdoing each other, and say so', async (t) => {

@@ -63,7 +63,7 @@ export interface VersionNetworkOptions
 
 type AudienceOf = () => Audience | undefined;
 
-export interface VersionNews {
+export interface VersionNotice {
   readonly version: Version;
   /** Neighbours that know it, and have it or soon will. */
   readonly peers: readonly PeerEndpoint[];
@@ -78,7 +78,7 @@ export interface KeyFollowOptions {
    * Gets genuine versions of the same key, each with a higher number than all before. Never called before `follow`
    * returns.
    */
-  readonly onVersion: (news: VersionNews) => void;
+  readonly onVersion: (notice: VersionNotice) => void;
   /** Is called each time that the publisher has become reachable. */
   readonly onPublisher?: (() => void) | undefined;
   /** Is called when `foreignPublisher` has changed. */
@@ -149,8 +149,8 @@ export class VersionNetwork {
     have: Version,
     { audience, peers = [], onVersion, onPublisher, onForeignPublisher, onProblem }: KeyFollowOptions,
   ): Following {
-    let told = have;
-    let toldRival = 0;
+    let notified = have;
+    let notifiedRival = 0;
     let hadPublisher = false;
     let hadForeign = false;
     const { swarm, leave } = this.#subscribe(
@@ -162,11 +162,11 @@ export class VersionNetwork {
         hadForeign = hasForeign;
         if (hasPublisher && !hadPublisher) onPublisher?.();
         hadPublisher = hasPublisher;
-        const isNewer = succession(told, newest) === 'newer';
-        if (isNewer) told = newest;
+        const isNewer = succession(notified, newest) === 'newer';
+        if (isNewer) notified = newest;
         if (isNewer) onVersion({ version: newest, peers: informed });
-        if (!rival || rival.number <= toldRival) return;
-        toldRival = rival.number;
+        if (!rival || rival.number <= notifiedRival) return;
+        notifiedRival = rival.number;
         onProblem?.(conflictOf(newest, rival));
       },
     );
@@ -202,7 +202,7 @@ export class VersionNetwork {
   async newest(
     have: Version,
     options: Pick<KeyFollowOptions, 'peers'> & { readonly signal?: AbortSignal | undefined } = {},
-  ): Promise<VersionNews | undefined> {
+  ): Promise<VersionNotice | undefined> {
     const signal = AbortSignal.any([this.#scope.signal, ...(options.signal ? [options.signal] : [])]);
     signal.throwIfAborted();
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -379,7 +379,7 @@ export class VersionNetwork {
       reported: (reports) => {
         const entry = this.#lists.get(id) ?? { key: known.key, list: new MachineList(this.#scope.clock) };
         this.#lists.set(id, entry);
-        for (const report of reports) entry.list.hear(report);
+        for (const report of reports) entry.list.receive(report);
         this.#machinesChanged.emit(known.key);
       },
     };

@@ -43,10 +43,11 @@ async function stranger(swarm: TestSwarm, to: TestMember, swarmOf: Version = FIR
   const link = await swarm.network.transport('10.0.9.9').connect(to.endpoint);
   const infoHash = parseInfoHash(versionSwarmOf(swarmOf.key));
   const { clock, random } = swarm.scope;
-  const member = new MemberLink(link, { format, infoHash, clock, peerId: random.bytes(20), heard() {}, closed() {} });
+  const peerId = random.bytes(20);
+  const member = new MemberLink(link, { format, infoHash, clock, peerId, received() {}, closed() {} });
   link.start(member);
   const say = async (version: Uint8Array) => {
-    member.tell({ port: 1, version, isPublisher: false });
+    member.sendState({ port: 1, version, isPublisher: false });
     await swarm.deliver();
   };
   return { member, say };
@@ -57,7 +58,7 @@ test('30 followers hear of a version without any time passing, and the publisher
   const before = publisher.traffic.sentBytes;
   publisher.publish(testVersion(2));
   await swarm.deliver();
-  for (const { heard } of followers) assert.deepEqual(heard, [2]);
+  for (const { received } of followers) assert.deepEqual(received, [2]);
   await swarm.pass(2_000);
   assert.ok(
     publisher.traffic.sentBytes - before <= PUBLISHER_NEIGHBOURS * 250,
@@ -77,7 +78,7 @@ test('followers that cannot reach each other all stay with the publisher', async
   const { swarm, publisher, followers } = await classroom(t, 10, true);
   publisher.publish(testVersion(2));
   await swarm.deliver();
-  for (const { heard } of followers) assert.deepEqual(heard, [2]);
+  for (const { received } of followers) assert.deepEqual(received, [2]);
 });
 
 test('followers that know only the publisher learn their neighbours from it, and search no further', async (t) => {
@@ -137,7 +138,7 @@ test('a machine that was off learns the newest version from another follower in 
   await publisher.stop();
   const late = (await swarm.machine()).follow(FIRST, [publisher, followers[1]]);
   await swarm.deliver();
-  assert.deepEqual(late.heard, [4]);
+  assert.deepEqual(late.received, [4]);
 });
 
 test('after a restart of the publisher, its followers hear its next version and report again', async (t) => {
@@ -162,7 +163,7 @@ test('a part of the swarm that has lost the publisher looks for the rest', async
   assert.ok(followers.every(({ following }) => following.swarm.members.count === 4 && !following.swarm.hasPublisher));
   publisher.publish(testVersion(2));
   await swarm.pass(LONGEST_SEARCH_MS, 500);
-  for (const { heard } of followers) assert.deepEqual(heard, [2]);
+  for (const { received } of followers) assert.deepEqual(received, [2]);
 });
 
 test('the publisher sees problems, leaves, restarts and silence', async (t) => {
@@ -229,8 +230,8 @@ test('a replayed, forged or foreign version changes nothing', async (t) => {
     await say(encodeVersion(forged));
     assert.ok(member.hasHungUp);
   }
-  for (const { heard, problems, following } of followers)
-    assert.deepEqual([heard, problems, following.swarm.newest], [[5], [], testVersion(5)]);
+  for (const { received, problems, following } of followers)
+    assert.deepEqual([received, problems, following.swarm.newest], [[5], [], testVersion(5)]);
 });
 
 test('two versions with one number are reported once to every follower, and the first one stays', async (t) => {
@@ -276,9 +277,9 @@ test('newest answers soon from the publisher, later from followers alone, and no
   publisher.publish(testVersion(3));
   const ask = async ({ endpoint }: TestMember, ms: number) => {
     const machine = await swarm.machine();
-    const news = machine.versions.newest(FIRST, { peers: [endpoint] });
+    const newest = machine.versions.newest(FIRST, { peers: [endpoint] });
     await swarm.pass(ms);
-    return await news.finally(machine.stop);
+    return await newest.finally(machine.stop);
   };
   assert.deepEqual(await ask(publisher, SETTLE_MS), {
     version: testVersion(3),

@@ -87,7 +87,7 @@ function mayEndSoon(
   if (!published || !others) return lastedMs < pace.busyMs;
   const grownBytes = (fileIn(source.files, path)?.length ?? 0) - (fileIn(published.files, path)?.length ?? 0);
   const isCopy = grownBytes > COPY_BYTES;
-  if (others.lastMs <= sinceMs + SAME_STEP_MS) return lastedMs < pace.patienceMs || isCopy;
+  if (others.lastMs <= sinceMs + SAME_STEP_MS) return lastedMs < pace.stillChangingMs || isCopy;
   // A later save must not take the finished part of a copy along.
   return lastedMs < pace.busyMs || (isCopy && others.firstMs < sinceMs - SAME_STEP_MS);
 }

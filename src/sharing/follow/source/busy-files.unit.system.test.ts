@@ -6,7 +6,7 @@ import { WatcherTime } from '../testing/watcher-time.ts';
 import { NEVER_MS, WatchingPeer } from '../testing/watching-peer.ts';
 import { WATCH_PACE } from './watch-pace.ts';
 
-const pace = { busyMs: 1_000, openFileMs: NEVER_MS, patienceMs: NEVER_MS };
+const pace = { busyMs: 1_000, openFileMs: NEVER_MS, stillChangingMs: NEVER_MS };
 
 let at: WatchingPeer;
 before(async () => {
@@ -48,7 +48,7 @@ test('a log that is opened for each line keeps its last quiet state, and the ver
 });
 
 test('a folder that keeps getting new files says so', async () => {
-  const { following, time } = await watch('growing', { patienceMs: 500 });
+  const { following, time } = await watch('growing', { stillChangingMs: 500 });
   for (let count = 0; count < 10; count++) {
     await at.write(`growing/${count}`, 'new');
     await time.pass(WATCH_PACE.quietMs / 2);
@@ -110,7 +110,7 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
     await log.write('two');
     const refusal = { code: 'CHANGED', message: /log is still being written/ };
     await assert.rejects(
-      at.watch('earlier', { time: new WatcherTime(), pace: { ...pace, patienceMs: 1_000 } }),
+      at.watch('earlier', { time: new WatcherTime(), pace: { ...pace, stillChangingMs: 1_000 } }),
       refusal,
     );
   });
@@ -134,7 +134,7 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
 
   test('holds back the files before it in a long copy, even after a later save', async () => {
     // The patience ends before the first scan.
-    const { published, publishes, reports, time } = await watch('films', { patienceMs: 300, quietMs: 500 });
+    const { published, publishes, reports, time } = await watch('films', { stillChangingMs: 300, quietMs: 500 });
     await at.write('films/1', 'whole');
     // The copy takes more than one step, and its pause is shorter than the quiet time.
     await time.pass(200);

@@ -34,7 +34,7 @@ async function scanned(t: TestContext) {
     await rm(top, { recursive: true });
   });
   const scan = () => scanner.scan(t.signal);
-  assert.deepEqual([(await scan()).unheard, (await scan()).unheard], [[''], []]);
+  assert.deepEqual([(await scan()).unreported, (await scan()).unreported], [[''], []]);
   const tell = (path: string) => listeners.get(dirname(at(path)))!('rename', path.split('/').at(-1)!);
   return { scope, top, at, write, tell, scan, scanner };
 }
@@ -48,8 +48,8 @@ test('looks only at the files that events name, and a full scan finds the rest',
     ['a', 'sub/b', 'sub/c'].map((path) => fileIn(files, path)?.length),
     [1, 7, 1],
   );
-  scanner.doubt();
-  assert.deepEqual((await scan()).unheard, ['a', 'sub/c']);
+  scanner.invalidate();
+  assert.deepEqual((await scan()).unreported, ['a', 'sub/c']);
   assert.equal(scanner.waitMs(), scanner.pollMs, 'events are no longer trusted');
 });
 
@@ -57,7 +57,7 @@ test('scans everything after a flood of events, even if all were for excluded fi
   const { write, tell, scan } = await scanned(t);
   await write('sub/b');
   for (let count = 0; count < 16_384; count++) tell('run.log');
-  assert.deepEqual((await scan()).unheard, ['sub/b']);
+  assert.deepEqual((await scan()).unreported, ['sub/b']);
 });
 
 type Folder = Awaited<ReturnType<typeof scanned>>;

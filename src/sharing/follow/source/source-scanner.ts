@@ -35,7 +35,7 @@ export class SourceScanner {
   /** The last full scan. `isCovered`: all its folders had a watch before it began. */
   #full = { tookMs: 0, nextAtMs: 0, isCovered: false };
   /** True from a change without an event until the next event. */
-  #isDeaf = false;
+  #missesEvents = false;
 
   constructor(
     path: string,
@@ -51,9 +51,9 @@ export class SourceScanner {
     this.#scope = scope;
     const listener: ChangeListener = (path) => {
       const changed = path !== undefined && basename(path) === IGNORE_FILE ? EVERYTHING : path;
-      if (changed === undefined) this.doubt();
+      if (changed === undefined) this.invalidate();
       else this.#named.add(this.#named.size < MAX_NAMED ? changed : EVERYTHING);
-      this.#isDeaf = false;
+      this.#missesEvents = false;
       onChange(changed);
     };
     this.#events = new ChangeEvents(listener, scope.clock, watchFolder);
@@ -66,7 +66,7 @@ export class SourceScanner {
 
   /** Returns the time until the next scan. @param atMostMs counts only while scans are cheap */
   waitMs(atMostMs = Number.POSITIVE_INFINITY): number {
-    if (this.#isDeaf || this.#events.failure) return this.pollMs;
+    if (this.#missesEvents || this.#events.failure) return this.pollMs;
     const soonMs = Math.max(atMostMs, this.scanMs / POLL_SHARE);
     return Math.max(this.#pace.quietMs, Math.min(soonMs, this.#full.nextAtMs - this.#scope.clock.now()));
   }
@@ -76,7 +76,7 @@ export class SourceScanner {
   }
 
   /** @returns also the paths that have changed without an event. They may still be changing. @throws {SourceError} */
-  async scan(signal: AbortSignal, onFound?: ScanOptions['onFound']): Promise<{ source: Source; unheard: string[] }> {
+  async scan(signal: AbortSignal, onFound?: ScanOptions['onFound']): Promise<{ source: Source; unreported: string[] }> {
     const last = this.#last;
     const named = this.#named;
     const beganMs = this.#scope.clock.now();
@@ -86,32 +86,34 @@ export class SourceScanner {
     const found =
       last && named.size > 0 ? await findAgain(last, named, signal, this.#scope).catch(() => undefined) : last;
     const options = { ...this.#choices, signal, onFound, scope: this.#scope };
-    const isDue = this.#isDeaf || beganMs >= this.#full.nextAtMs;
+    const isDue = this.#missesEvents || beganMs >= this.#full.nextAtMs;
     const source = found && !isDue ? found : await findSource(this.#path, options);
     this.scanMs = this.#scope.clock.now() - beganMs;
     this.#last = source;
     this.#states = new ScannedStates(source);
-    if (source === found) return { source, unheard: [] };
+    if (source === found) return { source, unreported: [] };
 
     const isCovered = await this.#events.cover({ ...watchedTreeOf(source), isUnchanged: this.#isUnchanged });
-    let unheard = last ? differences(last, source) : [EVERYTHING];
+    let unreported = last ? differences(last, source) : [EVERYTHING];
     // An event for anything but a plain file may stand for any change.
-    if (last && isCovered) unheard = found ? unheard.filter((path) => !named.has(path) && !this.#named.has(path)) : [];
-    this.#isDeaf ||= unheard.length > 0 && this.#named.size === 0 && found !== undefined && this.#full.isCovered;
+    if (last && isCovered)
+      unreported = found ? unreported.filter((path) => !named.has(path) && !this.#named.has(path)) : [];
+    this.#missesEvents ||=
+      unreported.length > 0 && this.#named.size === 0 && found !== undefined && this.#full.isCovered;
     const restMs = Math.max(this.#pace.rescanMs, this.scanMs / this.#pace.scanShare);
     // A change between the scan and a new watch would go unheard.
-    const nextAtMs = isCovered && unheard.length === 0 ? this.#scope.clock.now() + restMs : 0;
+    const nextAtMs = isCovered && unreported.length === 0 ? this.#scope.clock.now() + restMs : 0;
     this.#full = { tookMs: this.scanMs, nextAtMs, isCovered };
-    return { source, unheard };
+    return { source, unreported };
   }
 
   /** Makes the next scan a full one. */
-  doubt(): void {
+  invalidate(): void {
     this.#full.nextAtMs = 0;
   }
 
   /** Makes the next scan look at this file. */
-  doubtFile(path: string): void {
+  invalidateFile(path: string): void {
     this.#named.add(path);
   }
 
@@ -124,7 +126,7 @@ export class SourceScanner {
   /** Ends all watches, until the next scan. */
   close(): void {
     this.#events.close();
-    this.doubt();
+    this.invalidate();
     this.#full.isCovered = false;
   }
 
@@ -135,7 +137,7 @@ export class SourceScanner {
     if (isKnownChange && !isCompanion) return false;
     if (!this.#states?.isCurrent(path)) return false;
     // The scan under way may have seen a log while it had data.
-    if (isCompanion && !this.#last) this.doubtFile(path);
+    if (isCompanion && !this.#last) this.invalidateFile(path);
     return true;
   };
 }

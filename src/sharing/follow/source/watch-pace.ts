@@ -16,7 +16,7 @@ export const WATCH_PACE = {
   /** A file that is open for writing counts as finished when it has not changed for this long. */
   openFileMs: 30_000,
   /** The user hears of changes that last longer. */
-  patienceMs: 30_000,
+  stillChangingMs: 30_000,
 };
 
 export type WatchPace = typeof WATCH_PACE;

@@ -102,7 +102,7 @@ export class WatchedSource implements VersionSource {
       path,
       { ...folderChoicesOf(saved), own },
       this.#pace,
-      (changed) => this.#heard(changed),
+      (changed) => this.#onChange(changed),
       parts.scope,
       watchFolder,
     );
@@ -138,7 +138,7 @@ export class WatchedSource implements VersionSource {
     // The second scan comes so late that it would need a new thread.
     scope.defer(keepTorrentThread(scope));
     this.#notifier.notify();
-    while (this.#saved.sha1 === '') await this.#waitAndLook(scope);
+    while (this.#saved.sha1 === '') await this.#waitAndCheck(scope);
   }
 
   start(scope: Scope): void {
@@ -149,7 +149,7 @@ export class WatchedSource implements VersionSource {
 
   async step(scope: Scope): Promise<void> {
     try {
-      await this.#waitAndLook(scope);
+      await this.#waitAndCheck(scope);
     } catch (error) {
       if (!scope.isClosed) this.#waitMs = this.#lose(await lossBehind(error, this.path, this.#saved.mounts));
     }
@@ -171,13 +171,13 @@ export class WatchedSource implements VersionSource {
     this.stop();
   }
 
-  async #waitAndLook(scope: Scope): Promise<void> {
+  async #waitAndCheck(scope: Scope): Promise<void> {
     await this.#notifier.wait(scope, this.#waitMs);
-    this.#waitMs = await this.#look(scope.signal);
+    this.#waitMs = await this.#check(scope.signal);
   }
 
   /** Scans the source once it is quiet, and publishes it if that is right. Returns the time until the next look. */
-  async #look(stop: AbortSignal): Promise<number> {
+  async #check(stop: AbortSignal): Promise<number> {
     await this.#almostQuiet(stop);
     const beganMs = this.#now();
     const { source, isConfirmed } = await this.#scan(stop);
@@ -194,7 +194,7 @@ export class WatchedSource implements VersionSource {
     const busy = await this.#findBusy(hasChanged ? source : undefined);
     // The last write of a busy file may have come just before this scan, and no event follows it.
     for (const path of wasBusy.union(this.#changes.busy)) {
-      if (fileIn(source.files, path)?.isSettled === false) this.#scanner.doubtFile(path);
+      if (fileIn(source.files, path)?.isSettled === false) this.#scanner.invalidateFile(path);
     }
     const { others } = this.#changes;
     // A file that was busy until now has not had its quiet time. Its state in this scan may not be the last one.
@@ -234,12 +234,12 @@ export class WatchedSource implements VersionSource {
   }
 
   async #scan(stop: AbortSignal): Promise<{ source: Source; isConfirmed: boolean }> {
-    const { source, unheard } = await this.#scanner.scan(
+    const { source, unreported } = await this.#scanner.scan(
       stop,
       this.#saved.sha1 === '' ? this.#parts.onFound : undefined,
     );
-    for (const path of unheard) this.#changes.note(path);
-    return { source, isConfirmed: unheard.length === 0 };
+    for (const path of unreported) this.#changes.note(path);
+    return { source, isConfirmed: unreported.length === 0 };
   }
 
   /** Closing a file sends no event, so each look asks again. @param source undefined if it is as it was published */
@@ -271,7 +271,7 @@ export class WatchedSource implements VersionSource {
       stop.throwIfAborted();
       if (signal.aborted) return 0;
       // It may have changed without an event, or the event is still on its way.
-      this.#scanner.doubt();
+      this.#scanner.invalidate();
       await this.#scan(stop);
       const { others } = this.#changes;
       if (others && others.lastMs >= scannedMs) return this.#pace.quietMs;
@@ -290,7 +290,7 @@ export class WatchedSource implements VersionSource {
     if (version) this.#stopPublishing ??= this.#parts.keepPublishing(version.key);
     this.#forgetContent?.();
     this.#forgetContent = content?.on((event) => {
-      if (event.type === 'state' && isBroken(event)) this.#heard(undefined);
+      if (event.type === 'state' && isBroken(event)) this.#onChange(undefined);
       if (event.type !== 'version') return;
       this.#saved = { ...this.#saved, version: event.version };
       this.changed.emit();
@@ -298,8 +298,8 @@ export class WatchedSource implements VersionSource {
   }
 
   /** @param path undefined if anything may have changed without an event */
-  #heard(path: string | undefined): void {
-    if (path === undefined) this.#scanner.doubt();
+  #onChange(path: string | undefined): void {
+    if (path === undefined) this.#scanner.invalidate();
     else {
       this.#changes.note(path);
       if (this.#changes.busy.has(path)) return;
@@ -317,7 +317,7 @@ export class WatchedSource implements VersionSource {
     const sinceMs = this.#phase.name === 'changing' ? this.#phase.sinceMs : this.#now();
     // Waiting for quiet and scanning take time too, but they are not changes.
     const untilMs = obstacle ? this.#now() : (this.#changes.others?.lastMs ?? sinceMs);
-    const isLate = untilMs - sinceMs > this.#pace.patienceMs;
+    const isLate = untilMs - sinceMs > this.#pace.stillChangingMs;
     const isFirst = this.#saved.sha1 === '';
     const holdsOthers = obstacle?.isLasting && !isFirst && this.#changes.others !== undefined;
     let problem = this.#problem;
@@ -342,7 +342,7 @@ export class WatchedSource implements VersionSource {
     if (source.files.unsettled === 0)
       return this.#scanner.waitMs(this.#changes.busy.size > 0 ? this.#pace.pollMs : undefined);
     // A file that is not settled may change again without a new state.
-    this.#scanner.doubt();
+    this.#scanner.invalidate();
     return this.#scanner.pollMs;
   }
 

@@ -86,7 +86,7 @@ test('excluded files neither cause a version nor delay one', async () => {
 
 test('waits for a program that has a file open for writing', { skip: process.platform !== 'linux' }, async () => {
   await at.write('films/old', 'a');
-  const pace = { openFileMs: NEVER_MS, busyMs: NEVER_MS, patienceMs: NEVER_MS };
+  const pace = { openFileMs: NEVER_MS, busyMs: NEVER_MS, stillChangingMs: NEVER_MS };
   const { following, published, publishes } = await at.watch('films', { pace });
   await using film = await open(at.path('films/new'), 'w');
   await film.write('half');
@@ -94,8 +94,8 @@ test('waits for a program that has a file open for writing', { skip: process.pla
   await swap.write('s');
   await waitFor('the change', () => following.status.state === 'changing');
   // Another watcher of the folder gives up after its first wait, and so shows that there is one.
-  const impatient = at.watch('films', { pace: { ...pace, patienceMs: 0 } });
-  await assert.rejects(impatient, {
+  const refused = at.watch('films', { pace: { ...pace, stillChangingMs: 0 } });
+  await assert.rejects(refused, {
     code: 'CHANGED',
     message: /films\/new is still being written/,
   });

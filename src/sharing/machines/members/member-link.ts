@@ -26,7 +26,7 @@ export interface MemberLinkOwner<Message extends MemberMessage> {
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
   /** `member.state` is up to date already. */
-  heard(member: MemberLink<Message>, message: Message): void;
+  received(member: MemberLink<Message>, message: Message): void;
   closed(member: MemberLink<Message>, reason: string): void;
 }
 
@@ -42,15 +42,15 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
   /** True if the link was closed from the other side, or broke. */
   hasHungUp = false;
   /** True if we closed it because the member had stopped sending. */
-  fellSilent = false;
+  hasTimedOut = false;
   readonly #owner: MemberLinkOwner<Message>;
   readonly #messages: Allowance;
   /** Received bytes that are no whole message yet. */
-  #held: Buffer = Buffer.alloc(0);
+  #buffered: Buffer = Buffer.alloc(0);
   /** The last state that was sent, encoded. */
-  #told: Uint8Array | undefined;
+  #sentState: Uint8Array | undefined;
   #sentMs: number;
-  #heardMs: number;
+  #receivedMs: number;
   /** Whether our last state promised beats. */
   #beats = false;
   #isClosed = false;
@@ -61,7 +61,7 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
     this.#owner = owner;
     this.#messages = new Allowance(MESSAGES, owner.clock);
     this.#sentMs = owner.clock.now();
-    this.#heardMs = this.#sentMs;
+    this.#receivedMs = this.#sentMs;
     const features = { extended: false, fast: false, dht: false };
     link.write([encodeHandshake({ infoHash: owner.infoHash, peerId: owner.peerId, features })]);
   }
@@ -74,12 +74,12 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
   }
 
   /** Sends our state, unless the member has it already. */
-  tell(state: NonNullable<Message['state']>): void {
+  sendState(state: NonNullable<Message['state']>): void {
     const bytes = this.#owner.format.encode({ state });
-    if (this.#told && Buffer.compare(bytes, this.#told) === 0) return;
-    this.#told = bytes;
+    if (this.#sentState && Buffer.compare(bytes, this.#sentState) === 0) return;
+    this.#sentState = bytes;
     // The member owes beats only from now on.
-    if (state.beats && !this.#beats) this.#heardMs = this.#owner.clock.now();
+    if (state.beats && !this.#beats) this.#receivedMs = this.#owner.clock.now();
     this.#beats = state.beats === true;
     this.#send(bytes);
   }
@@ -90,23 +90,24 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
 
   tick(nowMs: number): void {
     const isBeating = this.#beats && this.state?.beats;
-    this.fellSilent = nowMs - this.#heardMs >= (isBeating ? MISSED_BEATS_MS : this.state ? SILENCE_MS : GREETING_MS);
+    const timeoutMs = isBeating ? MISSED_BEATS_MS : this.state ? SILENCE_MS : GREETING_MS;
+    this.hasTimedOut = nowMs - this.#receivedMs >= timeoutMs;
     // All links beat in the same tick, so that an idle machine wakes its network seldom.
     const everyMs = isBeating ? BEAT_MS : KEEP_ALIVE_MS;
-    if (this.fellSilent) this.close('it stopped responding');
+    if (this.hasTimedOut) this.close('it stopped responding');
     else if (Math.floor(nowMs / everyMs) > Math.floor(this.#sentMs / everyMs)) this.#send(new Uint8Array(0));
   }
 
   chunk(bytes: Uint8Array): void {
     if (this.#isClosed) return;
-    this.#held = Buffer.concat([this.#held, bytes]);
+    this.#buffered = Buffer.concat([this.#buffered, bytes]);
     if (this.id === undefined && !this.#takeHandshake()) return;
-    while (!this.#isClosed && this.#held.length >= LENGTH_BYTES) {
-      const end = LENGTH_BYTES + this.#held.readUInt32BE(0);
+    while (!this.#isClosed && this.#buffered.length >= LENGTH_BYTES) {
+      const end = LENGTH_BYTES + this.#buffered.readUInt32BE(0);
       if (end > LENGTH_BYTES + MAX_MESSAGE_BYTES) this.close('its message is too long');
-      if (this.#isClosed || this.#held.length < end) return;
-      const payload = this.#held.subarray(LENGTH_BYTES, end);
-      this.#held = this.#held.subarray(end);
+      if (this.#isClosed || this.#buffered.length < end) return;
+      const payload = this.#buffered.subarray(LENGTH_BYTES, end);
+      this.#buffered = this.#buffered.subarray(end);
       this.#take(payload);
     }
   }
@@ -127,10 +128,10 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
   }
 
   #takeHandshake(): boolean {
-    if (!mayBeHandshake(this.#held, 0, this.#held.length)) this.close('it sent no handshake');
-    if (this.#isClosed || this.#held.length < HANDSHAKE_BYTES) return false;
-    const { infoHash, peerId } = readHandshake(this.#held, 0);
-    this.#held = this.#held.subarray(HANDSHAKE_BYTES);
+    if (!mayBeHandshake(this.#buffered, 0, this.#buffered.length)) this.close('it sent no handshake');
+    if (this.#isClosed || this.#buffered.length < HANDSHAKE_BYTES) return false;
+    const { infoHash, peerId } = readHandshake(this.#buffered, 0);
+    this.#buffered = this.#buffered.subarray(HANDSHAKE_BYTES);
     this.id = formatInfoHash(peerId);
     if (Buffer.compare(infoHash, this.#owner.infoHash) !== 0) this.close('it named another swarm');
     return !this.#isClosed;
@@ -148,8 +149,8 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
       this.close(message && this.state ? 'it sent too many messages' : 'it sent an invalid message');
       return;
     }
-    this.#heardMs = this.#owner.clock.now();
-    this.#owner.heard(this, message);
+    this.#receivedMs = this.#owner.clock.now();
+    this.#owner.received(this, message);
   }
 
   #send(payload: Uint8Array): void {

@@ -49,7 +49,7 @@ export function swarmHost(peer: Omit<SwarmHost, 'incoming'>, most: number): Swar
 export interface MembersEvents<Message extends MemberMessage> {
   /** A connection was opened, and needs our state. */
   opened(member: MemberLink<Message>): void;
-  heard(member: MemberLink<Message>, message: Message): void;
+  received(member: MemberLink<Message>, message: Message): void;
   closed(member: MemberLink<Message>): void;
 }
 
@@ -166,7 +166,7 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
     this.#candidates.retryAll();
   }
 
-  heard(member: MemberLink<Message>, message: Message): void {
+  received(member: MemberLink<Message>, message: Message): void {
     if (member.id === formatInfoHash(this.peerId)) {
       // Trackers return our own address too.
       const own = this.#dialled.get(member);
@@ -176,7 +176,7 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
     }
     const { endpoint } = member;
     if (endpoint && member.link.incoming) this.#candidates.add(endpoint);
-    this.#events.heard(member, message);
+    this.#events.received(member, message);
     if (message.state) this.#closeTwin(member);
     if (!this.all.has(member)) return;
     if (message.state) this.#introductions.greet(member, this.all);
@@ -189,7 +189,7 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
     if (endpoint && member.state) this.#candidates.ended(this.clock.now(), endpoint, true);
     // A member that has hung up may be restarting, so try it again sooner than one that we could spare.
     if (endpoint && (!member.state || member.hasHungUp)) this.#candidates.ended(this.clock.now(), endpoint, false);
-    if (member.fellSilent && member.state && member.endpoint) {
+    if (member.hasTimedOut && member.state && member.endpoint) {
       const silent = { peer: { ...member.endpoint, isWaiting: true }, sinceMs: this.clock.now() };
       this.#silent = [...this.#silent, silent].slice(-ENOUGH_NEIGHBOURS);
     }

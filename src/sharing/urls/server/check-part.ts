@@ -23,7 +23,7 @@ export interface Expected {
 }
 
 /** What a part with a wrong digest seems to be. */
-export interface Looks {
+export interface Diagnosis {
   readonly isWebPage: boolean;
   /** A short text, where an earlier reply has begun something else. */
   readonly isStandIn: boolean;
@@ -49,7 +49,7 @@ export async function checkPart(
 }
 
 /** @param begun all parts with bytes */
-export async function looksOf(part: Part, begun: readonly Part[]): Promise<Looks> {
+export async function diagnose(part: Part, begun: readonly Part[]): Promise<Diagnosis> {
   const start = (await part.start()).toString('latin1');
   const others = await Promise.all(begun.filter((each) => each !== part).map((each) => each.start()));
   const differs = others.some((other) => !start.startsWith(other.toString('latin1')));

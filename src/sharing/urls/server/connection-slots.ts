@@ -7,7 +7,7 @@ import { untilAborted } from '../../../runtime/until-aborted.ts';
 export const MAX_CONNECTIONS = 4;
 /** After this time without a refusal, one more connection is tried. */
 export const RECOVERY_MS = 30_000;
-const NEWS_MS = 250;
+const NOTIFY_MS = 250;
 
 export interface SlotRequest {
   /** Its caller should not wait for other downloads, so it may get a slot beyond the limit, one at a time. */
@@ -38,7 +38,7 @@ interface Server {
   /** It has the spare slot. */
   spare?: Waiter | undefined;
   limitedAtMs: number;
-  toldAtMs: number;
+  notifiedAtMs: number;
 }
 
 export class ConnectionSlots {
@@ -65,7 +65,7 @@ export class ConnectionSlots {
     return {
       isSpare: await untilAborted(granted.promise, signal),
       keep: passOn,
-      advanced: () => tellWaiting(server, clock.now()),
+      advanced: () => notifyWaiting(server, clock.now()),
       refused: () => lower(server, clock.now()),
     };
   }
@@ -75,7 +75,7 @@ export class ConnectionSlots {
       const isLimited = limit < MAX_CONNECTIONS && nowMs - limitedAtMs < RECOVERY_MS;
       if (open === 0 && !isLimited) this.#servers.delete(key);
     }
-    const fresh = { limit: MAX_CONNECTIONS, open: 0, waiting: new Set<Waiter>(), limitedAtMs: 0, toldAtMs: 0 };
+    const fresh = { limit: MAX_CONNECTIONS, open: 0, waiting: new Set<Waiter>(), limitedAtMs: 0, notifiedAtMs: 0 };
     const server = this.#servers.get(origin) ?? fresh;
     this.#servers.set(origin, server);
     return server;
@@ -106,9 +106,9 @@ function lower(server: Server, nowMs: number): boolean {
   return true;
 }
 
-function tellWaiting(server: Server, nowMs: number): void {
-  if (nowMs - server.toldAtMs < NEWS_MS) return;
-  server.toldAtMs = nowMs;
+function notifyWaiting(server: Server, nowMs: number): void {
+  if (nowMs - server.notifiedAtMs < NOTIFY_MS) return;
+  server.notifiedAtMs = nowMs;
   admit(server, nowMs);
   for (const { onWait } of server.waiting) onWait();
 }

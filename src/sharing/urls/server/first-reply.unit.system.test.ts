@@ -17,11 +17,11 @@ import { FIRST_BYTE_MS, ServerSession } from './server-session.ts';
 const content = testContent([{ path: [], length: 1_000 }], { pieceLength: 16_384 });
 
 /** Asks for a file, with a clock that only the test moves. */
-function ask(t: TestContext, url: string, patience = {}) {
+function ask(t: TestContext, url: string, retryOptions = {}) {
   const { scope, clock } = testScope(t);
   const waits: string[] = [];
   const parts = { web: realWeb({}), slots: new ConnectionSlots(), progress: new UrlProgress(clock) };
-  const options = { ...parts, ...patience, onRetry: (message) => waits.push(message) };
+  const options = { ...parts, ...retryOptions, onRetry: (message) => waits.push(message) };
   const start = () => askForFile(new ServerSession({ url, headers: {}, isConfined: false }, options), scope);
   return { clock, waits, start };
 }

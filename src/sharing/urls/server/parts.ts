@@ -20,10 +20,10 @@ export class Parts {
   /** Where this run has first continued each part with another reply. */
   readonly #joints = new Map<Part, number>();
   /** These have led to a wrong digest. The next run may resume them, because the fault may have been the server's. */
-  readonly #doubted = new Set<Part>();
+  readonly #suspects = new Set<Part>();
   /** These were begun after that. */
   readonly #secondTries = new Set<Part>();
-  #hasDoubted = false;
+  #hadSuspect = false;
 
   /** @param folder the work folder */
   constructor(folder: string, wantsTorrent: boolean, scope: Scope) {
@@ -46,15 +46,15 @@ export class Parts {
 
   /** Returns the largest part that a range of this version could continue. */
   toResume(version: PartVersion): Part | undefined {
-    return this.begun.find((part) => !this.#doubted.has(part) && mayContinue(part.version, version));
+    return this.begun.find((part) => !this.#suspects.has(part) && mayContinue(part.version, version));
   }
 
   /** Returns an empty part. */
   async begin(version: PartVersion): Promise<Part> {
     const [part] = this.#all.toSorted((one, other) => this.#worthOf(one, version) - this.#worthOf(other, version));
-    this.#doubted.delete(part);
+    this.#suspects.delete(part);
     this.#joints.delete(part);
-    if (this.#hasDoubted) this.#secondTries.add(part);
+    if (this.#hadSuspect) this.#secondTries.add(part);
     await part.restart(version);
     return part;
   }
@@ -77,8 +77,8 @@ export class Parts {
     if (this.#secondTries.has(part)) this.#joints.delete(part);
     await this.undo(part);
     if (!this.#joints.has(part)) return false;
-    this.#doubted.add(part);
-    this.#hasDoubted = true;
+    this.#suspects.add(part);
+    this.#hadSuspect = true;
     return true;
   }
 
@@ -111,10 +111,10 @@ export class Parts {
   /** A part that nothing can use only takes room, so it is worth less than an empty one. */
   #worthOf(part: Part, wanted: PartVersion): number {
     if (part.bytes === 0) return 0;
-    const isBeaten = !this.#doubted.has(part) && this.toResume(part.version) !== part;
+    const isBeaten = !this.#suspects.has(part) && this.toResume(part.version) !== part;
     if (isBeaten) return -1;
     const hasOtherDigest = (part.version.sha256 ?? wanted.sha256) !== (wanted.sha256 ?? part.version.sha256);
-    return hasOtherDigest || this.#doubted.has(part) ? 1 : 1 + part.bytes;
+    return hasOtherDigest || this.#suspects.has(part) ? 1 : 1 + part.bytes;
   }
 }
 

@@ -16,7 +16,7 @@ const reply = (status, headers = {}) => ({ status, headers, redirects: [], body:
 const failure = (code) => () => Promise.reject(asWebError(new HttpError(code, 'fails')));
 
 /** Asks a server that has a fault for some time. @returns when and how that has ended */
-async function ask(t: TestContext, fault, faultMs, patience = {}) {
+async function ask(t: TestContext, fault, faultMs, retryOptions = {}) {
   const { scope, clock } = testScope(t);
   const times: number[] = [];
   const web = async (_address, _headers, _signal, { onConnect }) => {
@@ -24,7 +24,7 @@ async function ask(t: TestContext, fault, faultMs, patience = {}) {
     onConnect();
     return clock.now() < faultMs ? await fault(scope) : reply(200);
   };
-  const options = { web, slots: new ConnectionSlots(), progress: new UrlProgress(clock), ...patience };
+  const options = { web, slots: new ConnectionSlots(), progress: new UrlProgress(clock), ...retryOptions };
   const asked = askForFile(new ServerSession(ADDRESS, options), scope).then(() => 'file', String);
   const ended = asked.then((outcome) => ({ outcome, ms: clock.now(), times }));
   await clock.advance(180 * MINUTE_MS);

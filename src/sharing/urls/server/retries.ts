@@ -32,7 +32,7 @@ const ATTENDED: RetryLimits = { busy: 8, unreachable: 6, broken: 3, askedMs: HOU
 /** A background peer outlasts a night without a network. A server that always breaks off would fill the uplink. */
 const UNATTENDED: RetryLimits = { busy: ALWAYS, unreachable: ALWAYS, broken: 3, askedMs: ALWAYS };
 
-export interface Patience {
+export interface RetryOptions {
   /** The user waits this long without progress. */
   readonly timeoutMs?: number | undefined;
   /** True in a background peer. */
@@ -41,7 +41,7 @@ export interface Patience {
 
 /** Waits between the requests to a server that fails. */
 export class Retries {
-  readonly #patience: Patience;
+  readonly #options: RetryOptions;
   readonly #onWait: (message: string) => void;
   #used = { busy: 0, unreachable: 0, broken: 0, askedMs: 0 };
   #failingSinceMs: number | undefined;
@@ -51,14 +51,14 @@ export class Retries {
   #isThere = false;
   #hasBegun = false;
 
-  constructor(patience: Patience, onWait: (message: string) => void) {
-    this.#patience = patience;
+  constructor(options: RetryOptions, onWait: (message: string) => void) {
+    this.#options = options;
     this.#onWait = onWait;
   }
 
   /** Whether anybody would wait for a hotel's login, or for the end of some maintenance. */
-  get isPatient(): boolean {
-    return this.#patience.timeoutMs !== undefined || this.#patience.isUnattended === true;
+  get waitsOutOutages(): boolean {
+    return this.#options.timeoutMs !== undefined || this.#options.isUnattended === true;
   }
 
   /** Repeats the work until it succeeds. @throws its last error; the reason of the scope's signal */
@@ -92,13 +92,13 @@ export class Retries {
   }
 
   get #limits(): RetryLimits {
-    if (this.#patience.isUnattended) return this.#hasBegun ? UNATTENDED : FIRST_UNATTENDED;
+    if (this.#options.isUnattended) return this.#hasBegun ? UNATTENDED : FIRST_UNATTENDED;
     return this.#hasBegun ? ATTENDED : FIRST_REQUEST;
   }
 
   #delayAfter(error: WebError, { clock, random }: Scope): number {
     const { code, status, retryAfterMs, cause } = error;
-    const { timeoutMs } = this.#patience;
+    const { timeoutMs } = this.#options;
     if (this.#isFinal(error)) throw error;
     this.#isThere ||= code === 'FAILED' || codeOf(cause) === 'DROPPED';
     if (retryAfterMs !== undefined) return this.#askedDelay(error, retryAfterMs);
@@ -114,7 +114,7 @@ export class Retries {
 
   #askedDelay(error: WebError, ms: number): number {
     this.#used.askedMs += ms;
-    if (this.#used.askedMs <= (this.#patience.timeoutMs ?? this.#limits.askedMs)) return ms;
+    if (this.#used.askedMs <= (this.#options.timeoutMs ?? this.#limits.askedMs)) return ms;
     const message = `${error.message}, and asks to wait ${Math.ceil(ms / 1_000)} s; try again then`;
     throw new WebError(error.code, message, { status: error.status, retryAfterMs: ms, cause: error });
   }
@@ -124,7 +124,7 @@ export class Retries {
     if (isPermanent(error)) return codeOf(error.cause) !== 'UNTRUSTED' || this.#limits !== UNATTENDED;
     if (this.#isThere || error.code !== 'UNREACHABLE' || codeOf(error.cause) === 'DROPPED') return false;
     const isSilent = error.cause === undefined || codeOf((error.cause as Error).cause) === 'ETIMEDOUT';
-    return !isSilent || this.#patience.timeoutMs === undefined;
+    return !isSilent || this.#options.timeoutMs === undefined;
   }
 }
 

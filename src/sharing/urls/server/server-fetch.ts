@@ -6,7 +6,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { formatBytes } from '../../../runtime/text/format-bytes.ts';
 import { cannotFetch, UrlError } from '../url-error.ts';
 import { BestSoFar } from './best-so-far.ts';
-import { type CheckedPart, checkPart, type Looks, looksOf } from './check-part.ts';
+import { type CheckedPart, checkPart, diagnose, type Diagnosis } from './check-part.ts';
 import { isDecodedByServer } from './encodings.ts';
 import {
   mayBeMessage,
@@ -267,22 +267,22 @@ export class ServerFetch {
     const expected = part.version.sha256 ?? this.#version.sha256;
     const checked = await checkPart(part, { name, sha256: expected, progress }, scope.signal);
     if (typeof checked !== 'string') return checked;
-    const looks = await looksOf(part, this.#parts.begun);
-    if (mayHaveMore && !looks.isStandIn && !looks.isWebPage && checked !== this.#lastDigest) {
+    const diagnosis = await diagnose(part, this.#parts.begun);
+    if (mayHaveMore && !diagnosis.isStandIn && !diagnosis.isWebPage && checked !== this.#lastDigest) {
       this.#lastDigest = checked;
       throw new WebError('FAILED', 'its reply has no stated length, and seems to be cut');
     }
     this.#version = { ...this.#options.version, sha256: this.#version.sha256 };
-    if (!(await this.#parts.reject(part))) throw this.#wrongDigest(checked, expected, looks);
+    if (!(await this.#parts.reject(part))) throw this.#wrongDigest(checked, expected, diagnosis);
     this.#best.forget();
     progress.note('the resumed download has another SHA-256; fetching all of it again');
     return undefined;
   }
 
-  #wrongDigest(found: string, expected: string | undefined, { isWebPage, isStandIn }: Looks): Error {
+  #wrongDigest(found: string, expected: string | undefined, { isWebPage, isStandIn }: Diagnosis): Error {
     const { session, sha256 } = this.#options;
     const kept = this.#parts.begun.find(({ version }) => (version.sha256 ?? expected) === expected);
-    if (isStandIn && session.retries.isPatient) return standInError(isWebPage ? SENDS_PAGE : SENDS_TEXT);
+    if (isStandIn && session.retries.waitsOutOutages) return standInError(isWebPage ? SENDS_PAGE : SENDS_TEXT);
     const url = shownUrl(session.address.url);
     const why = `it has the SHA-256 ${found}, ${sha256 ? `not ${sha256}` : `but the server has stated ${expected}`}`;
     const rest = kept ? `. The ${formatBytes(kept.bytes)} that arrived earlier are kept` : '';
@@ -294,7 +294,7 @@ export class ServerFetch {
 
   #failed(error: unknown): never {
     const isBegun = this.#parts.begun.length > 0;
-    if (error instanceof NotTheFileError && isBegun && this.#options.session.retries.isPatient) {
+    if (error instanceof NotTheFileError && isBegun && this.#options.session.retries.waitsOutOutages) {
       throw standInError(error.why);
     }
     if (error instanceof WebError && isBegun && mayBeFaultOfRange(error)) this.#ranges.failed();

@@ -38,7 +38,7 @@ test('a message in place of a file is shown, and nothing is saved', async (t) =>
 test('a short text of another type is saved, with a warning unless something shows that it is a file', async (t) => {
   const site = await TestSite.start(t);
   const user = await UrlUser.open(t);
-  for (const [path, body, isDoubtful, headers = {}, options = {}] of [
+  for (const [path, body, isSuspect, headers = {}, options = {}] of [
     ['ip', '203.0.113.7\n', true],
     ['download?passkey=0123', 'Invalid passkey', true],
     ['download.php', LONG_JSON, true, TAGGED_JSON],
@@ -54,7 +54,7 @@ test('a short text of another type is saved, with a warning unless something sho
     Object.assign(site, { bytes: Buffer.from(body), headers });
     const download = await user.get(site.url(path), options);
     assert.equal(readFileSync(download.path, 'utf8'), body);
-    assert.equal(/check that it is no error message/.test(`${download.web.notes}`), isDoubtful, path);
+    assert.equal(/check that it is no error message/.test(`${download.web.notes}`), isSuspect, path);
   }
 });
 

@@ -11,7 +11,7 @@ import type { ConnectionSlots, Slot } from './connection-slots.ts';
 import { type RangeForm, RangeForms, refusesForm } from './range-forms.ts';
 import { parseRateLimit } from './rate-limit.ts';
 import { Reply } from './reply.ts';
-import { type Patience, Retries, TIMEOUT_MARGIN_MS } from './retries.ts';
+import { Retries, type RetryOptions, TIMEOUT_MARGIN_MS } from './retries.ts';
 
 /** A connection that is silent this long is given up. The time doubles with each such failure. */
 export const SILENCE_MS = 30_000;
@@ -26,7 +26,7 @@ const URGENT_PAUSE_MS = 1_000;
 const WITH_FILE: ReadonlySet<number> = new Set([200, 203, 206]);
 const TOO_MANY: ReadonlySet<number | undefined> = new Set([421, 429, 503, 509]);
 
-export interface SessionOptions extends Patience {
+export interface SessionOptions extends RetryOptions {
   readonly web: Web;
   readonly slots: ConnectionSlots;
   readonly progress: UrlProgress;

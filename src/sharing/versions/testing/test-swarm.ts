@@ -112,18 +112,18 @@ export class TestSwarm {
       versions.publish({ version, content: { state: 'seeding' }, outdone });
     /** Reports each version as whole, as soon as it hears of it. */
     const follow = (have: Version, others: readonly { readonly endpoint: PeerEndpoint }[]) => {
-      const heard: number[] = [];
+      const received: number[] = [];
       const problems: string[] = [];
       const following = versions.follow(have, {
         peers: others.map((other) => ({ ...other.endpoint, isNamed: true })),
         onVersion: ({ version: { number } }) => {
-          heard.push(number);
+          received.push(number);
           following.report({ number, state: 'current' });
         },
         onProblem: (message) => problems.push(message),
       });
       following.report({ number: have.number, state: 'current' });
-      return { following, heard, problems };
+      return { following, received, problems };
     };
     return { number, endpoint, versions, traffic, admitted, publish, follow, stop };
   }

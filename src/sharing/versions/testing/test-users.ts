@@ -54,8 +54,8 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
 
 /** Follows a version, and collects what comes of it. */
 export function follow(peer: Peer, have: Version, peers: ContentGetOptions['peers'] = []) {
-  const heard: Version[] = [];
-  const following = peer.versions.follow(have, { peers, onVersion: ({ version }) => heard.push(version) });
+  const received: Version[] = [];
+  const following = peer.versions.follow(have, { peers, onVersion: ({ version }) => received.push(version) });
   following.report({ number: have.number, state: 'current' });
-  return { following, heard };
+  return { following, received };
 }

@@ -12,19 +12,22 @@ import type { SourceProblem } from '../entries/version-source.ts';
  * ones too, so we watch each folder ourselves.
  */
 const WATCHES_TREES = process.platform === 'darwin' || process.platform === 'win32';
-/** Folders that are looked at together, before other work may run. */
+/** How many folders get a `stat` at once, before other work may run. */
 const BATCH = 128;
 /** A folder that is gone or closed by now needs no watch: its parent reports that. */
 const HARMLESS = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM']);
 
 /** Linux drops events without notice once 16,384 are waiting, and those that have waited all arrive in one burst. */
 const OVERFLOW_EVENTS = 10_000;
-/** The limit that each error stands for. All programs of a user share it. */
+/** The sysctl limit behind each error code. All programs of a user share it. */
 const LIMITS: Readonly<Record<string, string | undefined>> = {
   ENOSPC: 'fs.inotify.max_user_watches',
   EMFILE: 'fs.inotify.max_user_instances',
 };
-/** An attempt that runs out of watches takes them from other programs for a moment. The more it took, the later the next. */
+/**
+ * An attempt that runs out of watches takes them from other programs for a moment. So the pause before the next attempt
+ * grows with the watches taken.
+ */
 const RETRY_MS_PER_WATCH = 500;
 const LONGEST_RETRY_MS = 600_000;
 /** As in `C:\Users\RUNNER~1`. */
@@ -63,9 +66,9 @@ interface Target {
 }
 
 interface Watch {
-  /** A watch follows its folder when that is moved, so each one remembers which folder it has. */
+  /** A watch follows its folder when that is moved, so each watch remembers its folder's device and inode. */
   readonly identity: string;
-  /** Undefined if the watch of the top hears this folder too. */
+  /** Undefined if the recursive watch of the top covers this folder. */
   readonly watcher: FSWatcher | undefined;
 }
 
@@ -109,8 +112,8 @@ export class ChangeEvents {
   }
 
   /**
-   * Watches the folders of a tree, and no others. It looks at each of them.
-   * @returns whether all of them were watched already, so that no earlier change went unheard
+   * Watches the folders of a tree, and no others. It calls `stat` for each.
+   * @returns whether all of them were watched already, so that no earlier change was missed
    */
   async cover(tree: WatchedTree): Promise<boolean> {
     if (this.#clock.now() < this.#retryAtMs) return false;
@@ -121,8 +124,8 @@ export class ChangeEvents {
   }
 
   /**
-   * Like `cover`, but looks only at the top, and at folders that have no watch or that an event has named.
-   * @returns the folders that are new, replaced or gone. Changes of their files may have gone unheard
+   * Like `cover`, but checks only the top, and folders that have no watch or that an event has named.
+   * @returns the folders that are new, replaced or gone. Changes of their files may have been missed
    */
   async refresh(tree: WatchedTree): Promise<string[]> {
     if (this.#clock.now() < this.#retryAtMs) return [];
@@ -161,7 +164,7 @@ export class ChangeEvents {
     return Array.from(paths, (path) => ({ key: path, folder: join(this.#tree.top, path) }));
   }
 
-  /** @returns the keys of the targets that had no watch, or that of another folder */
+  /** @returns the keys of the targets that had no watch, or whose folder was replaced */
   async #renew(targets: readonly Target[], suspects: ReadonlySet<string>): Promise<Set<string>> {
     const added = new Set<string>();
     for (let at = 0; at < targets.length && this.#refusal === undefined; at += BATCH) {
@@ -178,7 +181,7 @@ export class ChangeEvents {
     return added;
   }
 
-  /** Watches for a part of the tree save no scan, and the user's other programs would get none. */
+  /** A partly watched tree must be scanned anyway, and its watches would leave none for the user's other programs. */
   #releaseWatches(): void {
     const pauseMs = Math.min(LONGEST_RETRY_MS, this.#watches.size * RETRY_MS_PER_WATCH);
     this.close();
@@ -194,7 +197,7 @@ export class ChangeEvents {
       const { code = 'UNKNOWN' } = error as NodeJS.ErrnoException;
       if (!HARMLESS.has(code)) this.#refusal = code;
     }
-    // Only now, so that no event is lost in between.
+    // Close the old watch last, so that no event is lost in between.
     former?.watcher?.close();
   }
 
@@ -237,7 +240,7 @@ export class ChangeEvents {
     const watcher = this.#watches.get(key)?.watcher;
     this.#watches.delete(key);
     watcher?.close();
-    // The end of a watch takes a place in the queue too, although nobody hears it.
+    // The end of a watch takes a place in the queue too, although no listener is called.
     if (watcher) this.#queue.countEvent();
   }
 }

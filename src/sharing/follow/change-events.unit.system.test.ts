@@ -45,7 +45,7 @@ for (const renew of ['cover', 'refresh'] as const) {
   });
 }
 
-test('every open tree hears of an overflow that several others cause together', async () => {
+test('every open tree is notified of an overflow that several others cause together', async () => {
   const clock = new TestClock();
   const tree = treeOf(0);
   const all = Array.from({ length: 4 }, () => listening(clock));

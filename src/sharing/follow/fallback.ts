@@ -1,4 +1,6 @@
-// A publisher may leave before anybody has all of its newest version. A follower then takes the newest whole one first.
+// A publisher may leave before anybody has all of its newest version. A follower then first takes the newest version
+// that some peer has completely. That download reuses what was fetched of the newest version. The rest is dropped, and
+// fetched again later.
 
 import type { Version } from '../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
@@ -9,7 +11,7 @@ import type { VersionedPath } from '../entries/versioned-path.ts';
 import type { WholeVersion } from '../versions/whole-version.ts';
 
 const SEARCH = { firstMs: 5_000, longestMs: 60_000 };
-/** With these, this machine is the obstacle, and another version would fare no better. */
+/** These stalls have a local cause, so another version would stall too. */
 const LOCAL_STALLS: ReadonlySet<StallCode> = new Set([
   'NO_ADDRESS',
   'OTHER_NETWORK',
@@ -61,8 +63,8 @@ export class Fallback {
   }
 
   /**
-   * Asks the network for a whole version that is newer than the one in the folder. That one is the last choice if it has
-   * never arrived.
+   * Asks the network for a whole version that is newer than the one in the folder. The folder's own version is the last
+   * choice, if it was never reported as arrived.
    * @param had the last version that the follower has seen arrive
    * @throws the signal's reason; {@link StoreError}
    */
@@ -83,8 +85,8 @@ export class Fallback {
   }
 
   /**
-   * Returns the first download if it got all its pieces as it was overtaken. Nobody has reported it then, and its files
-   * may still have temporary names.
+   * Returns the first download if it got its last piece just as a newer version replaced it. Its arrival was then never
+   * reported, and its files may still have temporary names.
    */
   #overtakenAt(path: VersionedPath | undefined, key: string): WholeVersion[] {
     const content = this.#parts.contents.get(path?.present ?? '');

@@ -4,19 +4,19 @@ import type { Bitfield } from '../../peer/base/bitfield.ts';
 import { parentOf } from '../../peer/disk/slashed-paths.ts';
 import { EVERYTHING, type WatchedTree } from './change-events.ts';
 
-/** Neighbours in the list of files that lie in one folder. Pad files and unwanted files may be among them. */
+/** Consecutive entries of the file list that are in one folder. Pad files and unwanted files may be among them. */
 interface Run {
   readonly first: number;
   end: number;
 }
 
 /**
- * Finds the wanted files of a version by the paths that events name. Each version needs a new index, so it holds
- * nothing for a single file.
+ * Finds the wanted files of a version by the paths that events name. Each version needs a new index, so it stores
+ * ranges of files, and nothing per file.
  */
 export class FileIndex implements WatchedTree {
   readonly top: string;
-  /** Those with wanted files in them or below them. */
+  /** The folders with wanted files in them or below them. */
   readonly folders = new Set<string>();
   readonly #files: FileTable;
   readonly #unwanted: Bitfield;

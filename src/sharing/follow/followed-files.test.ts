@@ -66,13 +66,13 @@ async function followed(t: TestContext, paths = PATHS, prepare = (_at: (path: st
   return { at, files, present, versionWith, pass, sendEvent, watches, system, edits };
 }
 
-test('looks at no file while nothing happens, except in a rare full scan', async (t) => {
+test('checks no file while nothing happens, except in a rare full scan', async (t) => {
   const { pass } = await followed(t);
   assert.deepEqual(await pass(SCAN_MS - 1), []);
   assert.deepEqual(await pass(1), ['all']);
 });
 
-test('looks soon at the published files that events name, and at no others', async (t) => {
+test('soon checks the published files that events name, and no others', async (t) => {
   const { pass, sendEvent, files, present } = await followed(t);
   for (const path of ['top/z', 'top/sub/deep/c', 'top/z', 'top/sub/own', 'neighbour']) sendEvent(path);
   assert.equal(files.covers(present.content), false);
@@ -80,7 +80,7 @@ test('looks soon at the published files that events name, and at no others', asy
   assert.equal(files.covers(present.content), true);
 });
 
-test('a new version costs looks only at named files and new folders, whenever their events came', async (t) => {
+test('a new version needs checks only of named files and new folders, whenever their events came', async (t) => {
   const { at, pass, sendEvent, files, present, versionWith, system, watches } = await followed(t);
   // The switch also sets the times of folders.
   for (const path of ['top/a', 'top/new', 'top/sub', 'top']) sendEvent(path);
@@ -92,7 +92,7 @@ test('a new version costs looks only at named files and new folders, whenever th
   assert.deepEqual(Array.from(watches, ({ folder }) => folder).sort(), all);
 });
 
-test('looks at all files below a folder that was replaced, and watches the new ones', async (t) => {
+test('checks all files below a folder that was replaced, and watches the new ones', async (t) => {
   const { at, pass, sendEvent, system } = await followed(t);
   renameSync(at('top/sub'), at('away'));
   mkdirSync(at('top/sub/deep'), { recursive: true });
@@ -112,7 +112,7 @@ test('notices without an event that the top is another folder', async (t) => {
   assert.deepEqual(await pass(POLL_MS), [PATHS.toSorted()]);
 });
 
-test('hears a single file in the folder around it', async (t) => {
+test('watches a single file through the folder around it', async (t) => {
   const { pass, sendEvent } = await followed(t, ['notes']);
   sendEvent('neighbour');
   assert.deepEqual(await pass(SETTLE_MS), []);
@@ -120,7 +120,7 @@ test('hears a single file in the folder around it', async (t) => {
   assert.deepEqual(await pass(SETTLE_MS), [['notes']]);
 });
 
-test('neither watches nor looks at unwanted files', async (t) => {
+test('neither watches nor checks unwanted files', async (t) => {
   const { at, pass, sendEvent, present, watches } = await followed(t);
   const unwanted = new Bitfield(PATHS.length);
   for (const path of ['top/a', 'top/sub/deep/c']) unwanted.add(PATHS.indexOf(path));

@@ -1,4 +1,4 @@
-// Decides when a follower looks at which of its files. It looks at those that events name. Systems lose events without
+// Decides which of its files a follower checks, and when. It checks those that events name. Systems lose events without
 // notice, so a rare full scan finds the rest.
 
 import { isDeepStrictEqual } from 'node:util';
@@ -12,9 +12,12 @@ import { FileIndex } from './file-index.ts';
 
 /** The events of one save, or of one switch, arrive within this time. */
 export const SETTLE_MS = 500;
-/** Between looks at the top, and the least time between full scans. No event tells that a folder above has moved. */
+/**
+ * The time between checks of the top folder, because no event reports that a parent folder has moved. It is also the
+ * least time between full scans.
+ */
 export const POLL_MS = 5_000;
-/** After a slow look, the pause is this many times as long as the look, up to LONGEST_PAUSE_MS. */
+/** After a slow check, the pause is this many times as long as the check, up to LONGEST_PAUSE_MS. */
 const PAUSE_FACTOR = 40;
 const LONGEST_PAUSE_MS = 30_000;
 /** Between full scans while events work. A file takes about 10 µs, so these scans need less than 0.1 % of a core. */
@@ -29,18 +32,18 @@ export interface FollowedContent {
   verify(indexes?: readonly number[]): Promise<void>;
 }
 
-/** It lasts from version to version, so it also hears what happens during an update. */
+/** It lasts from version to version, so it also receives events during an update. */
 export class FollowedFiles {
   readonly #now: () => number;
   readonly #events: ChangeEvents;
   readonly #wake: () => void;
-  /** The version of the last look. Undefined before the first, and after `close`. */
+  /** The version of the last check. Undefined before the first, and after `close`. */
   #known: (Pick<FollowedContent['download'], 'info' | 'unwanted'> & { readonly index: FileIndex }) | undefined;
-  /** The paths that events have named since the last look began. */
+  /** The paths that events have named since the last check began. */
   #named = new Set<string>();
-  /** True if changes may have gone unheard since the last full scan began. */
+  /** True if changes may have been missed since the last full scan began. */
   #hasGap = true;
-  /** True from a change without an event until the next event. */
+  /** Set when a scan finds a change that sent no event. The next event clears it. */
   #missesEvents = false;
   #isRemote = false;
   /** These three are on the monotonic clock. `#restUntilMs` delays the other two. */
@@ -60,7 +63,7 @@ export class FollowedFiles {
     return Math.max(this.#restUntilMs, Math.min(this.#checkAtMs, this.#scanAtMs));
   }
 
-  /** Whether events have told of every change since the last full scan, as far as anybody can know. */
+  /** Whether events have reported every change since the last full scan, as far as can be known. */
   get areEventsReliable(): boolean {
     return !this.#hasGap && !this.#missesEvents && !this.#isRemote && this.#events.failure === undefined;
   }
@@ -96,13 +99,13 @@ export class FollowedFiles {
     if (isFull) this.#scanAtMs = Math.max(pollAtMs, nowMs + this.#known!.index.count * SCAN_MS_PER_FILE);
     if (!this.areEventsReliable) this.#scanAtMs = Math.min(this.#scanAtMs, pollAtMs);
     this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + POLL_MS);
-    // A file that keeps changing is hashed at each look.
+    // A file that keeps changing is hashed at each check.
     const isEdited = content.download.userModified.length > 0;
     if (isEdited || !this.areEventsReliable) this.#restUntilMs = pollAtMs;
     else this.#restUntilMs = nowMs + (isFull ? 0 : pauseMs);
   }
 
-  /** Ends all watches. The next look, after POLL_MS, starts anew. */
+  /** Ends all watches. The next check is a full scan, after POLL_MS. */
   close(): void {
     this.#events.close();
     this.#known = undefined;

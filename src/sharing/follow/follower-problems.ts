@@ -40,7 +40,8 @@ export function hasDeletions({ download }: PeerContent): boolean {
   if (!download?.userModified.some(({ isMissing }) => isMissing)) return false;
   const pathOf = (index: number) => download.info.files.textOf(index);
   const edited = new Set(download.userModified.flatMap(({ index, isMissing }) => (isMissing ? [] : pathOf(index))));
-  // SQLite deletes the companions of a database when it closes that. The published ones would damage an edited database.
+  // SQLite deletes the companions of a database when it closes the database. The published ones would damage an edited
+  // database.
   return download.userModified.some(
     ({ index, isMissing }) => isMissing && !edited.has(databaseOf(pathOf(index)) ?? ''),
   );

@@ -45,7 +45,7 @@ async function following(t: TestContext) {
   };
 }
 
-test('restores deleted files, empty files and folders, and hears the restored folders', async (t) => {
+test('restores deleted files, empty files and folders, and watches the restored folders', async (t) => {
   const { room, pupil, at, trusted } = await following(t);
   const deletions: [string, () => void][] = [
     ['task', () => rmSync(at('task'))],
@@ -60,10 +60,10 @@ test('restores deleted files, empty files and folders, and hears the restored fo
     await waitFor(name, () => existsSync(at(name)));
     assert.equal((await room.has(pupil, 1)).following?.problem, null);
   }
-  assert.deepEqual(new Set(trusted()), new Set([false]), 'a repair looks at all files');
+  assert.deepEqual(new Set(trusted()), new Set([false]), 'a repair checks all files');
 });
 
-test('lets updates trust its records, takes no switch for an edit, and hears the folders that one brings', async (t) => {
+test('lets updates trust its records, mistakes no switch for an edit, and watches their new folders', async (t) => {
   const { room, pupil, at, trusted, modified } = await following(t);
   const problems = new Set<string | undefined>();
   pupil.on((event) => event.type === 'following' && problems.add(event.content.following?.problem?.code));

@@ -1,5 +1,5 @@
-// A follower stays in the swarm of its publisher's key, and hears of each new version there. Each step compares the newest
-// version with the one in the folder, and does what is missing. So it needs no memory of how it got there.
+// A follower stays in the swarm of its publisher's key, and learns of each new version there. Each step compares the
+// newest version with the one in the folder, and does what is missing. So it needs no memory of how it got there.
 
 import { isDeepStrictEqual } from 'node:util';
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
@@ -41,7 +41,7 @@ import {
 import { Notifier } from './notifier.ts';
 
 const RETRY = { firstMs: 1_000, longestMs: 30_000 };
-/** Looking for a disk costs next to nothing. */
+/** How often to check whether an unmounted disk is back. The check is cheap. */
 const MOUNT_POLL_MS = 2_000;
 
 export interface FollowerParts extends FallbackParts {
@@ -51,7 +51,7 @@ export interface FollowerParts extends FallbackParts {
   entryOf(content: PeerContent): PlacedEntry | undefined;
   /** See `Paths.updateIn`. */
   updateIn(folder: string, ...what: Parameters<VersionedPath['update']>): Promise<PeerContent>;
-  /** Removes a first download that a newer version has overtaken. That one gets its entry. */
+  /** Removes a first download that a newer version has overtaken. The newer version gets its entry. */
   discard(sha1: string, successor: string): Promise<void>;
   /**
    * Makes this follower the source of an entry, in place of the one that it has. That aborts the present step.
@@ -76,11 +76,13 @@ export class Follower implements VersionSource {
   readonly #notifier = new Notifier();
   readonly #files: FollowedFiles;
   readonly #fallback: Fallback;
-  /** Undefined until the torrent of a first download has told its name. `#saved.sha1` names the download until then. */
+  /**
+   * Undefined until the torrent of a first download has supplied its name. `#saved.sha1` names the download until then.
+   */
   #path: VersionedPath | undefined;
   #saved: SavedFollow;
   #progress: Progress;
-  /** The membership in the swarm of the key. `hints` are the members that told of the newest version. */
+  /** The membership in the swarm of the key. `hints` are the members that announced the newest version. */
   #swarm:
     | { readonly following: Following; hints: readonly PeerEndpoint[]; conflict?: SourceProblem | undefined }
     | undefined;
@@ -91,7 +93,7 @@ export class Follower implements VersionSource {
   #checked: { readonly reason: string | undefined } | undefined;
   /** The content whose events wake the loop; undefined while the follower is stopped. */
   #subscription: { readonly content: PeerContent; readonly forget: () => void } | undefined;
-  /** When to look whether its disk has gone, on the monotonic clock. No event tells that for certain. */
+  /** When to check that its disk is still mounted, on the monotonic clock. No event reports that reliably. */
   #mountCheckAtMs: number;
 
   constructor(saved: SavedFollow, path: VersionedPath | undefined, parts: FollowerParts) {
@@ -127,7 +129,7 @@ export class Follower implements VersionSource {
     };
   }
 
-  /** These problems prevent nothing. */
+  /** A problem that the user should know of, but that blocks no update. */
   get lastingProblem(): SourceProblem | undefined {
     const foreign = this.#swarm?.following.swarm.foreignPublisher;
     if (foreign) return problemOfPublisher(this.#path?.path ?? this.#content?.name ?? this.#present, foreign);
@@ -173,7 +175,7 @@ export class Follower implements VersionSource {
       const wasWoken = await this.#notifier.wait(scope, wakeAtMs - this.#now());
       if (this.#now() >= this.#checkAtMs) await this.#checkFiles(scope.signal);
       await this.#act(scope.signal);
-      // Telling the listeners would cost an idle follower more than its look.
+      // For an idle follower, notifying the listeners would cost more than the check did.
       if (!wasWoken && before.state === 'current' && isDeepStrictEqual(before, this.state)) return;
     } catch (error) {
       if (scope.isClosed) return;
@@ -197,7 +199,7 @@ export class Follower implements VersionSource {
 
   report({ state, version, problem }: FollowingState): void {
     const reported = state === 'waiting' ? 'failed' : state === 'changing' ? 'updating' : state;
-    // The messages of other problems have local paths.
+    // Strangers can read reports, and the messages of other problems contain local paths.
     const reason = problem?.code === 'FILE_OPEN' ? problem.message : undefined;
     this.#swarm?.following.report({ number: version ?? 0, state: reported, problem: problem?.code, reason });
   }
@@ -218,7 +220,7 @@ export class Follower implements VersionSource {
     this.#mountCheckAtMs = this.#now() + POLL_MS;
   }
 
-  /** Returns whether an update may rely on what the present version knows of its files. */
+  /** Returns whether events have reported all edits, so that an update may skip the unchanged files. */
   async #trustsRecords(signal: AbortSignal): Promise<boolean> {
     const files = this.#files;
     if (this.#progress.name === 'repairing' || this.#saved.isAtomic || !files.areEventsReliable) return false;
@@ -227,7 +229,7 @@ export class Follower implements VersionSource {
     return isSeeding(present) && files.covers(present) && !hasDeletions(present);
   }
 
-  /** Does what the present state asks for, whatever has led to it. */
+  /** Chooses the next action from the present state alone. */
   async #act(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     if (!this.isReplaced) await this.#observe(signal);
@@ -277,8 +279,8 @@ export class Follower implements VersionSource {
   }
 
   /**
-   * Refuses a path that no update could change, at the start and after a pause. So a missing disk is not taken for an
-   * edit. A folder that is back gets an update, which checks it.
+   * Refuses a path that no update could change, at the start and after a pause. This keeps a missing disk from being
+   * mistaken for an edit. A folder that is back gets an update, which checks it.
    */
   async #requireFolder(): Promise<void> {
     const reason = this.#content?.reason;
@@ -370,7 +372,7 @@ export class Follower implements VersionSource {
     this.#retry = {};
     this.#fallback.reset();
     this.#retryDelay.reset();
-    // Tell of this version, even if the next one begins immediately.
+    // Report this version, even if the next one begins immediately.
     this.changed.emit();
   }
 
@@ -402,7 +404,7 @@ export class Follower implements VersionSource {
       path.requireForeign(key);
       await path.update(wanted, { ...options, trustsRecords });
       if (overtaken) this.#fallback.overtake(overtaken);
-      // Its switch may have ended meanwhile. It will never count as arrived, but the user must hear what it has
+      // Its switch may have ended meanwhile. It will never count as arrived, but the user must learn which files it has
       // renamed.
       const renamed = path.updateOf(overtaken)?.kept ?? [];
       if (renamed.length > 0 && !this.#hasArrived(overtaken!)) {
@@ -489,11 +491,11 @@ export class Follower implements VersionSource {
   }
 
   /**
-   * Whether a problem with its files has paused the version in the folder. Only an update may replace these, because it
-   * keeps them.
+   * Whether a problem with its files has paused the version in the folder. Only an update may replace these files,
+   * because an update keeps a copy of each edit.
    */
   get #isStopped(): boolean {
-    // Damage is nobody's edit, so a resume may repair it.
+    // Damage is not a user's edit, so a resume may repair it.
     return this.#isThere && this.#content?.reason !== undefined && this.#content.reasonCode !== DAMAGED;
   }
 

@@ -1,4 +1,4 @@
-// The source of `--watch`: shares each quiet state of a source.
+// The source of `--watch`: shares a path again whenever it has changed and become quiet.
 
 import { join } from 'node:path';
 import { CodedError } from '../../runtime/coded-error.ts';

@@ -1,8 +1,8 @@
 // Decides whether this machine fetches a file, waits for another one, or copies from one that has it. It does no I/O.
 //
 // All machines rank the same statuses in the same way, so one of them finds itself first. Nothing is agreed or promised:
-// if two fetch, the one that is behind stops when it hears of the other. A status counts only while it proves true,
-// and each kind of waiting has a budget. So a false status costs a limited time.
+// if two fetch, the one that is behind stops when it learns of the other. A status counts only while its machine
+// delivers, and each kind of waiting has a budget. So a false status costs a limited time.
 
 import { SpeedMeter } from '../../peer/swarm/exchange/speed-meter.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
@@ -16,17 +16,17 @@ export const MOST_SEARCH_MS = 10_000;
 export const SILENCE_MS = 6_000;
 /** Bytes per second. A slower fetcher is replaced, unless this machine has found that it does no better. */
 export const SLOWEST = 256 * 1024;
-/** What a machine has found of its own speed counts this long. Its server may have recovered. */
+/** A machine's measurement of its own speed is valid this long. Its server may have recovered. */
 export const OWN_SPEED_MS = 5 * 60_000;
-/** All listening, and all waiting for leaders that have shown no progress. */
+/** The budget for all listening, and for all waiting for leaders that have shown no progress. */
 export const MOST_IDLE_MS = 60_000;
-/** All waiting for fetchers that advance, in copies of the file. */
+/** The budget for waiting for fetchers that advance: the bytes that they report, in multiples of the file's size. */
 export const MOST_AWAITED_COPIES = 3;
 /** After this many copies that stalled, a machine relies on the server. */
 export const MOST_FAILED_COPIES = 3;
 /** The budgets count this size if the server states no length. */
 export const MOST_UNSTATED_BYTES = 4 * 2 ** 30;
-/** Once the server has failed this many neighbours, the others find out together, and not one after the other. */
+/** Once the server has refused this many neighbours, all others ask it at once, and not one after the other. */
 const MOST_REFUSALS = 2;
 /** A fetcher with this share of the file finishes, even if a neighbour turns up with all of it. */
 const NEARLY_DONE = 0.75;
@@ -40,7 +40,7 @@ export type Decision =
   | { readonly action: 'give up' }
   | { readonly action: 'wait' | 'copy'; readonly leader: FetchStatus };
 
-/** A status, and what it has done in its present phase. */
+/** A machine's latest status, and its progress in its present phase. */
 interface TrackedStatus {
   status: FetchStatus;
   receivedMs: number;
@@ -98,7 +98,7 @@ export class Election {
     return Array.from(counting, ({ status }) => status).sort(compare);
   }
 
-  /** The machines that the server has refused, the latest news last. */
+  /** The machines that the server has refused, the most recent last. */
   get refused(): FetchStatus[] {
     const tracked = this.#statuses.values().filter(({ status }) => status.phase === 'refused');
     return tracked
@@ -109,7 +109,7 @@ export class Election {
 
   /**
    * Call this several times a second.
-   * @param own as the others have last been told, so that all compare the same
+   * @param own the status that was last sent, so that all machines compare the same values
    * @param isSearching true while a tracker is about to be asked for the other machines
    */
   decide(own: FetchStatus, nowMs: number, isSearching = false): Decision {

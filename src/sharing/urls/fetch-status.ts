@@ -20,9 +20,9 @@ import {
 
 /** A member with another format closes the link. */
 const FORMAT = 2;
-/** Of `KnownStatuses.best`: the leader, and those that would follow it. */
+/** The most entries in `KnownStatuses.best`: the leader, and those that would follow it. */
 export const MAX_PASSED_ON = 3;
-/** Of `KnownStatuses.refused`. */
+/** The most entries in `KnownStatuses.refused`. */
 export const MAX_REFUSALS_PASSED_ON = 8;
 
 const PHASES = ['waiting', 'fetching', 'copying', 'complete', 'refused'] as const;
@@ -46,7 +46,7 @@ export interface FetchStatus {
 
 export interface KnownStatuses extends LinkState {
   readonly own: FetchStatus;
-  /** The best statuses of others that the sender has heard. */
+  /** The best statuses of others that the sender has received. */
   readonly best: readonly FetchStatus[];
   /** The latest machines that the server has refused, so that nobody waits for them. */
   readonly refused?: readonly FetchStatus[] | undefined;

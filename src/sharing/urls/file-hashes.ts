@@ -6,7 +6,7 @@ import { PieceHasher } from '../../peer/store/create-torrent/piece-hasher.ts';
 const READ_BYTES = 1 << 20;
 const NAMED_DIGITS = 16;
 
-/** What a whole file has turned out to be. */
+/** The result of hashing a whole file. */
 export interface HashedFile {
   readonly sha256: string;
   readonly size: number;
@@ -39,7 +39,7 @@ export class FileHashes {
     this.#bytes += bytes.length;
   }
 
-  /** Adds the bytes of a file that it lacks, up to `count`. @throws the system's error, or the signal's reason */
+  /** Hashes a file from `bytes` up to the offset `count`. @throws the system's error, or the signal's reason */
   async addFile(
     file: FileHandle,
     count: number,

@@ -1,5 +1,5 @@
 // One member's part in the swarm of a file. It tells its neighbours its own status, and the best ones that it has
-// heard. A member that has the file keeps links only to those that lack it, and has no timer without them.
+// received. A member that has the file keeps links only to those that lack it, and has no timer without them.
 
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { Backoff } from '../../runtime/backoff.ts';
@@ -19,10 +19,10 @@ import {
   type StatusMessage,
 } from './fetch-status.ts';
 
-/** News waits at most this long at each member. */
+/** Each member forwards a changed status within this time. */
 const TICK_MS = 100;
 const BEAT_MS = 1_000;
-/** When a fetcher or a lone member looks for others. The swarm may have begun in parts. */
+/** How often a fetcher or a lone member searches for others. The swarm may have formed as separate groups. */
 const SEARCHES = { firstMs: 1_000, longestMs: 60_000 };
 
 export interface MeetingHost extends SwarmHost, MemberSources {
@@ -73,7 +73,7 @@ export class UrlMeeting {
     if (this.#seeker) this.#startTicking();
   }
 
-  /** As the neighbours have last been told. */
+  /** The status that was last sent to the neighbours. */
   get own(): FetchStatus {
     return this.#own;
   }

@@ -1,4 +1,5 @@
 // Gets the bytes of a file into its work folder, from the server or from neighbours as the election decides.
+// Copying begins only after the whole fetch, so if the fetcher dies, its bytes cross the uplink again.
 
 import { chmodSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +23,7 @@ interface Crowd extends Omit<CopyOptions, 'sha1'> {
   readonly session: ServerSession;
   /** Is called once another machine has shown that it can get the file. */
   readonly onSource: () => void;
-  /** A peer has each content only once, so neighbours cannot supply what an earlier download has. */
+  /** A peer has each content only once, so it cannot copy a file from neighbours if an earlier download shares it. */
   readonly copyFromThisDisk: () => Promise<Obtained | undefined>;
 }
 

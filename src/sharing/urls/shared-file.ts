@@ -12,7 +12,7 @@ import { torrentNameOf } from './file-hashes.ts';
 import type { UrlMeeting } from './meeting.ts';
 import type { UrlJob, UrlParts, UrlPlace } from './url-job.ts';
 
-/** Limits of the stay for those that wait. Each ends it. */
+/** How long a fetcher keeps seeding for the machines that wait. It stops at the first of these limits. */
 export const STAY = {
   /** Nobody has lacked the file for this time. A machine may be between two connections. */
   aloneMs: 1_000,
@@ -29,7 +29,7 @@ export const ELSEWHERE = 'the peer has the same file in another place';
 
 export interface FileToShare extends UrlPlace {
   readonly metainfo: Uint8Array;
-  /** In which it was hashed. */
+  /** The file's state when it was hashed. */
   readonly state: StoredState;
   readonly isOurs: boolean;
   readonly isOrigin: boolean;

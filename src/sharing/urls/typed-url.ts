@@ -51,7 +51,7 @@ export function parseUrl(text: string): URL {
 export function checkedHeaders(headers: WebAddress['headers'] = {}): WebAddress['headers'] {
   const entries = Object.entries(headers).map(([typed, value]) => {
     const name = typed.toLowerCase();
-    // What is no name may be a secret that lacks its name.
+    // Do not quote an invalid name: it may be a secret that was given without a name.
     if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name)) throw badHeader('a header has no valid name; write it as "Name: value"');
     if (OWN_HEADERS.has(name)) throw badHeader(`the header ${typed} cannot be changed; leave it out`);
     if (/[^\t\x20-\x7e]/.test(value)) throw badHeader(`the value of the header ${typed} must be one line of ASCII`);
@@ -60,7 +60,7 @@ export function checkedHeaders(headers: WebAddress['headers'] = {}): WebAddress[
   return Object.fromEntries(entries);
 }
 
-/** Tells one request from another without its secrets. Headers and the password do not count, because they expire. */
+/** Identifies a request without storing its secrets. Headers and the password do not count, because they expire. */
 export function sourceOf(address: WebAddress): string {
   const url = new URL(address.url);
   url.password = '';

@@ -18,7 +18,7 @@ import { UrlProgress } from './url-progress.ts';
 import { UrlRun, type UrlRunOptions } from './url-run.ts';
 import { deleteWorkFolder, fileStateAt, workFolderOf } from './work-folder.ts';
 
-/** A stall is no event of its own, so listeners look for one this often. */
+/** A stall causes no event, so listeners are notified this often to check for one. */
 const NOTIFY_MS = 1_000;
 
 export type UrlState =
@@ -44,9 +44,9 @@ export interface StartOptions {
 
 /** Commands and the end of a run take turns, and only they change the state. Commands throw `StoreError`. */
 export class UrlDownload {
-  /** Resolves when the last `remove` has ended. That of a shared file outlasts the user's command. */
+  /** Resolves when the last `remove` has ended. Removing a shared file outlasts the user's command. */
   removal: Promise<unknown> | undefined;
-  /** Stands for its sha1 in the list, while it is no content. No other machine learns it. */
+  /** Stands for its sha1 in the list, until it becomes a content. No other machine learns it. */
   readonly id: string;
   readonly #parts: UrlParts;
   readonly #owner: UrlDownloadOwner;

@@ -208,7 +208,7 @@ export class UrlDownloads {
     await download.start({ job: { ...job, ...place, isPaused: false }, overwrite });
   }
 
-  /** A request must prove right before it takes the place of one that may still work. */
+  /** The server must accept a new request before that request replaces one that may still work. */
   #wouldReplace(address: WebAddress, saveAs: string | undefined): boolean {
     const name = saveAs ?? fileNameOf(new URL(address.url));
     return this.#byId.values().some(({ job, state }) => {
@@ -232,7 +232,7 @@ export class UrlDownloads {
   }
 
   #enterNew(job: UrlJob): UrlDownload {
-    // An earlier command may have left what recognizes the finished file.
+    // An earlier command may have stored a record of the finished file.
     const { id, file } = this.#parts.entries.at(job).saved?.url ?? {};
     return this.#enter(id ?? this.#parts.scope.random.bytes(ID_BYTES).toString('hex'), { ...job, file });
   }
@@ -258,7 +258,7 @@ export class UrlDownloads {
     const stored = this.#remembers ? job : job?.file && { ...job, request: undefined };
     if (job?.file?.sha1) this.#bySha1.set(job.file.sha1, download);
     const { entries } = this.#parts;
-    // A command resumes by its work folder, so it stores only what recognizes a finished file.
+    // A command resumes from its work folder, so it stores only the record of a finished file.
     if (stored || !job) await entries.save(download.id, stored);
     if (job) entries.join(download.id, job);
   }

@@ -40,7 +40,7 @@ export interface UrlRunOptions {
   meet(sha256: string, seeker: Seeker): UrlMeeting | undefined;
   /** Stores what is known of the file. Its content is not listed by itself from then on. */
   record(file: VerifiedFile): Promise<void>;
-  /** Is called once nothing is found to be in the way, and something shows that the file can be had. */
+  /** Is called once nothing is found to be in the way, and some source is known to have the file. */
   begun(): void;
 }
 
@@ -215,7 +215,7 @@ export class UrlRun {
     return server;
   }
 
-  /** Looks on this disk first, then at the neighbours, and only then at the server. */
+  /** Tries this disk first, then the neighbours, and only then the server. */
   async #obtain(server: ServerFetch, { path: folder }: UrlWorkFolder): Promise<Obtained> {
     const { job, request, session, begun } = this.#options;
     const scope = this.#scope;
@@ -224,7 +224,7 @@ export class UrlRun {
     if (resumed) return { ...resumed, isFromServer: true };
     const { sha256 } = server.version;
     const fromDisk = async (among: Among) => {
-      // A server's word must not unlock a file of this disk.
+      // A digest that only the server states must not give access to a local file.
       if (request.sha256 === undefined) return undefined;
       const search = { request, sha256: request.sha256, job, folder, progress, onFound: begun };
       const copied = await copyFromThisDisk(this.#parts, search, among, scope);

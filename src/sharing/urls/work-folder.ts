@@ -48,7 +48,7 @@ export class UrlWorkFolder {
 
   /**
    * Gives a verified and synced file its name, and deletes the rest.
-   * @param replaced the state in which the user has given up the file that has that name
+   * @param replaced the state of the existing file when the user allowed overwriting it
    * @throws {FileError} FILE_EXISTS, FILE_OPEN or DATABASE_OPEN
    */
   async finish(file: string, replaced: StoredState | undefined): Promise<StoredState> {

@@ -1,4 +1,4 @@
-// The members of a key's swarm that speak another protocol. They exchange nothing, so the user must hear of them.
+// The members of a key's swarm that speak another protocol. They exchange nothing, so the user must be told.
 
 import type { Clock } from '../../runtime/clock.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
@@ -8,7 +8,7 @@ import { MAX_LISTED_MACHINES } from './machine-list.ts';
 /** A member without a route tries again about every minute. */
 const FORGOTTEN_MS = 300_000;
 
-/** Anybody can claim any of this. */
+/** None of these fields is authenticated. */
 export interface ForeignMember extends ForeignState {
   readonly host: string;
 }

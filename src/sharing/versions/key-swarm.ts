@@ -1,6 +1,6 @@
-// One member's part in the swarm of a key. Versions flood the swarm: a member tells its neighbours whatever is newer
-// than what it knew. Reports go the other way, along the shortest route to the publisher, which each member works out
-// from those of its neighbours. Along that route, each member also names the followers that it is in touch with, so the
+// One member's part in the swarm of a key. Versions flood the swarm: a member forwards each newer version to its
+// neighbours. Reports go the other way, along the shortest route to the publisher, which each member works out from
+// those of its neighbours. Along that route, each member also names the followers that it is in touch with, so the
 // publisher soon knows who is away.
 
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
@@ -38,16 +38,19 @@ import {
 
 /** The publisher keeps this many neighbours. */
 export const PUBLISHER_NEIGHBOURS = 4;
-/** To all others it claims to be this far away. They leave it as soon as they have a shorter route. */
+/** It tells all other neighbours that it is this many hops away. They leave it as soon as they have a shorter route. */
 const CROWDED_HOPS = 8;
-/** Changes of the route, and reports, are gathered for this time. Versions never wait. */
+/** Changes of the route, and reports, are batched for this time. Versions never wait. */
 export const GATHER_MS = 100;
 /** A follower repeats its report, because a member on its route drops reports if they are too many. */
 export const REPORT_EVERY_MS = 60_000;
-/** Without a route, a member looks for further members after this time. The wait doubles each time. */
+/** Without a route, a member searches for more members after this time. The wait doubles each time. */
 export const FIRST_SEARCH_MS = 1_000;
 export const LONGEST_SEARCH_MS = 60_000;
-/** When a member beside a crowded publisher searches too. The introduced members may be gone, or behind firewalls. */
+/**
+ * The ticks at which a neighbour of a crowded publisher searches for others. The introduced members may be gone, or be
+ * former neighbours whose firewalls are closed.
+ */
 const CROWDED_SEARCH_AT_TICKS = [6, 20, 60, 180];
 const MAX_WAITING_REPORTS = 1_000;
 /** Further reports of a neighbour are dropped. This is enough for each listed machine to report once a minute. */
@@ -56,7 +59,7 @@ const REPORTS = { burst: 2_000, perSecond: 40 };
 type Member = MemberLink<SwarmMessage>;
 
 export interface KeySwarmEvents {
-  /** `newest` or `rival` has changed, or a neighbour has told its state. */
+  /** `newest` or `rival` has changed, or a neighbour has sent its state. */
   changed(): void;
   /** Is called only at the publisher. */
   reported(reports: readonly MachineReport[]): void;
@@ -118,7 +121,7 @@ export class KeySwarm {
     return this.#route !== undefined;
   }
 
-  /** The publisher, if this member has no route because that speaks another protocol. */
+  /** The publisher, if this member has no route because the publisher speaks another protocol. */
   get foreignPublisher(): ForeignMember | undefined {
     return this.hasPublisher ? undefined : this.foreign.all.find(({ isPublisher }) => isPublisher);
   }
@@ -144,7 +147,7 @@ export class KeySwarm {
     this.#reroute();
   }
 
-  /** Takes a genuine version, and passes it on if it is news. */
+  /** Takes a version whose signature was verified, and forwards it if it is new. */
   learn(version: Version): void {
     const verdict = succession(this.newest, version);
     if (!this.#isNew(version)) return;
@@ -190,7 +193,7 @@ export class KeySwarm {
     void this.#scope.close();
   }
 
-  /** With enough of them, this member can leave a crowded publisher. */
+  /** With enough other neighbours, this member can leave a crowded publisher. */
   #seekOtherNeighbours(): void {
     if (this.members.count === WANTED_NEIGHBOURS) this.members.connect(1);
     const isDue = CROWDED_SEARCH_AT_TICKS.includes(++this.#crowdedTicks);
@@ -233,7 +236,7 @@ export class KeySwarm {
     this.#events.changed();
   }
 
-  /** @returns false for what no honest member sends */
+  /** @returns false if the version is forged, or has another key */
   #take(bytes: Uint8Array): boolean {
     const claimed = uncheckedVersion(bytes);
     if (claimed?.key !== this.newest.key) return false;

@@ -9,7 +9,7 @@ export const MAX_LISTED_MACHINES = 1_000;
 /** A follower whose route has changed is missing for a moment. */
 const MISSING_MS = 1_500;
 
-/** A follower as it describes itself. Anybody can claim any of this. */
+/** A follower as it describes itself. None of these fields is authenticated. */
 export interface MachineVersion {
   /** Stays the same when the follower restarts. */
   readonly id: string;
@@ -32,9 +32,9 @@ interface Entry extends Pick<MachineReport, 'run' | 'serial'> {
   seenAtMs: number;
 }
 
-/** Which machine has which version of one path, as its publisher hears it. */
+/** Which machine has which version of one path, according to the reports that its publisher receives. */
 export class MachineList {
-  /** The one that reported last comes last. */
+  /** Ordered by the last report, oldest first. */
   readonly #byId = new Map<string, Entry>();
   readonly #clock: Clock;
   #ids = new MachineIds();

@@ -7,7 +7,7 @@ import type { Audience } from '../../peer/discovery/network/audience.ts';
 /** The version that this peer shares at one of its paths. */
 export interface Published {
   readonly version: Version;
-  /** Nobody hears of the version while this is paused, nor outside its audience. */
+  /** The version is announced only within the content's audience, and not while the content is paused. */
   readonly content: { readonly state: string; readonly audience?: Audience | undefined };
   /** Returns a later version that another process of the user has published at the same path. Never rejects. */
   readonly later?: ((version: Version) => Promise<Version | undefined>) | undefined;
@@ -19,7 +19,7 @@ export interface Published {
   readonly outdone?: ((by: Version) => void | Promise<void>) | undefined;
 }
 
-/** All that a path costs while nobody follows it: two entries in maps. */
+/** The versions that this peer publishes. While nobody follows a path, it costs only two map entries. */
 export class PublishedVersions {
   readonly #bySwarm = new Map<string, Published>();
   /** The swarms by `hiddenInfoHash`, which is all that an encrypted handshake tells. */

@@ -3,7 +3,7 @@ import type { SigningKey } from '../../runtime/ed25519.ts';
 import type { Audience, PathKeys } from './signing/path-keys.ts';
 import type { VersionNetwork } from './version-network.ts';
 
-/** Two running copies of one machine would outdo each other forever. */
+/** Two running copies of one machine would raise their numbers above each other forever. */
 export const MAX_RENUMBERINGS = 3;
 
 /** A shared content, as the publisher sees it. */
@@ -14,7 +14,7 @@ export interface PublishedContent {
   expectVersion(version: Version): void;
 }
 
-/** The followers of a content get another machine's versions. */
+/** Warns that the followers of a content get another machine's versions. */
 export interface PublisherWarning {
   readonly type: 'outdone';
   readonly sha1: string;
@@ -83,7 +83,8 @@ export class Publisher {
   readonly #later = (version: Version) => this.#pathKeys.counter.later(version);
 
   /**
-   * The counter was lost or restored from a backup, unless another peer of the user has simply shared the path since.
+   * Signs the content again, above a number that a follower knows. This is needed if the counter was lost or restored
+   * from a backup, but not if another peer of the user has shared the path since.
    */
   async #renumber(
     hashed: HashedPath,

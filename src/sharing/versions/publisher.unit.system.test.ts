@@ -77,7 +77,7 @@ test('private and sent contents have keys of their own, and leave the public num
   assert.equal((await teacher.share(peer, 'two')).number, 2);
 });
 
-test('without a tracker, a follower finds a plain share that starts later, and hears each version', async (t) => {
+test('without a tracker, a follower finds a plain share that starts later, and gets each version', async (t) => {
   const user = testUsers(t);
   const teacher = user();
   const monday = await teacher.open();

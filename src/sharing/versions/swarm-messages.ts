@@ -25,7 +25,7 @@ export const MAX_REPORTS_IN_MESSAGE = 64;
 export const MAX_PROBLEM_BYTES = 300;
 /** A longer way to the publisher counts as none. That ends the loops which remain when it leaves. */
 export const MAX_HOPS = 24;
-/** Of `MemberState.below`. They take half of a message. */
+/** The most IDs in `MemberState.below`. They take half of a message. */
 export const MAX_BELOW = 2_000;
 
 const STATES = ['current', 'updating', 'paused', 'failed', 'left'] as const;

@@ -51,7 +51,7 @@ export interface VersionNetworkOptions
   extends Omit<SwarmHost, 'incoming' | 'admit' | 'audience' | 'isTrackerNamed'>,
     MemberSources {
   readonly scope: Scope;
-  /** Tells this peer from others on the same machine, and is the same in its next run. */
+  /** Distinguishes this peer from others on the same machine, and is the same in its next run. */
   readonly identity: string;
   /** The name under which publishers list this peer. Default: the host name. */
   readonly machine?: string | undefined;
@@ -111,7 +111,7 @@ interface Joined {
   readonly followers: Emitter;
   /** When it was last known to be of use. */
   usedMs: number;
-  /** That of its last publisher or follower here, which still counts while the swarm lingers. */
+  /** The audience of its last local publisher or follower, which still counts while the swarm lingers. */
   audience: AudienceOf | undefined;
 }
 
@@ -171,7 +171,7 @@ export class VersionNetwork {
       },
     );
     const { identity, chosenName, machine: hostName = hostname() } = this.#options;
-    // With the key in it, publishers cannot link the ID to that for other folders.
+    // With the key in it, publishers cannot match this ID with the machine's IDs for other folders.
     const machine = hash('sha256', JSON.stringify([have.key, hostName, identity])).slice(0, 2 * ID_BYTES);
     let reported = '';
     let isClosed = false;
@@ -182,7 +182,7 @@ export class VersionNetwork {
         const text = JSON.stringify([name, number, state, problem, reason]);
         if (isClosed || text === reported) return;
         reported = text;
-        // The report of a leave takes a number in between.
+        // `endReports` uses the number in between.
         this.#serial += 2;
         swarm.report({ machine, run: this.#run, serial: this.#serial, name, number, state, problem, reason, hops: 0 });
       },
@@ -264,7 +264,7 @@ export class VersionNetwork {
 
   /**
    * Stays in the key's swarm even while nobody follows, so that a new follower finds the publisher immediately.
-   * @returns its end
+   * @returns a function that ends this
    */
   keepPublishing(key: string): () => void {
     const id = versionSwarmOf(key);
@@ -323,7 +323,7 @@ export class VersionNetwork {
 
   /** Can be called twice. */
   close(): void {
-    // The farewells need the connections, which end with the scope.
+    // The last reports need the connections, which end with the scope.
     for (const id of this.#joined.keys()) this.#leave(id);
     void this.#scope.close(new DOMException('the peer was closed', 'AbortError'));
   }

@@ -53,7 +53,7 @@ async function stranger(swarm: TestSwarm, to: TestMember, swarmOf: Version = FIR
   return { member, say };
 }
 
-test('30 followers hear of a version without any time passing, and the publisher tells only a few of them', async (t) => {
+test('30 followers get a version without any time passing, and the publisher tells only a few of them', async (t) => {
   const { swarm, publisher, followers } = await classroom(t, 30);
   const before = publisher.traffic.sentBytes;
   publisher.publish(testVersion(2));
@@ -141,7 +141,7 @@ test('a machine that was off learns the newest version from another follower in 
   assert.deepEqual(late.received, [4]);
 });
 
-test('after a restart of the publisher, its followers hear its next version and report again', async (t) => {
+test('after a restart of the publisher, its followers receive its next version and report again', async (t) => {
   const { swarm, publisher, followers } = await classroom(t, 8);
   await publisher.stop();
   await swarm.pass(500);
@@ -154,7 +154,7 @@ test('after a restart of the publisher, its followers hear its next version and 
   );
 });
 
-test('a part of the swarm that has lost the publisher looks for the rest', async (t) => {
+test('a part of the swarm that has lost the publisher searches for the rest', async (t) => {
   const swarm = new TestSwarm(t);
   const publisher = await swarm.machine();
   const island = await Promise.all(Array.from({ length: 5 }, () => swarm.machine()));

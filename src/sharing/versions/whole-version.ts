@@ -9,7 +9,8 @@ export interface WholeVersion {
 }
 
 /**
- * Returns the seeded versions between two numbers, the best first.
+ * Returns the seeded versions between two numbers, the best first. The cluster lists only the newest version with
+ * seeders, so a crashed publisher hides earlier versions there until its announce expires.
  * @param above the number that the follower has; 0 for none
  */
 export function wholeVersions(seeded: readonly SeededContent[], newest: Version, above: number): WholeVersion[] {

@@ -9,13 +9,13 @@ import type { QuietCopies } from './quiet-copies.ts';
 import { isEmpty } from './source-losses.ts';
 import type { WatchPace } from './watch-pace.ts';
 
-/** More of them are rather a build or a parallel copy. */
+/** More busy files than this suggest a build or a parallel copy, which the watcher waits for. */
 const MAX_BUSY = 10;
 /** The events of one step of a program are this close together. */
 const SAME_STEP_MS = 100;
 /** A file that has grown by more than this is taken for a copy under way. */
 const COPY_BYTES = 1024 * 1024;
-/** A database and its journal are right only together. */
+/** A database and its journal are consistent only together. */
 const JOURNAL = /-(?:wal|journal)$/;
 
 export interface BusyFile {
@@ -32,13 +32,13 @@ export interface BusySetting {
   readonly copies: QuietCopies | undefined;
   /** The last version of this run. */
   readonly published: Source | undefined;
-  /** True if the last version has this file, or if nothing shows what it has. */
+  /** True if the last version has this file, or if its files are unknown. */
   readonly mayBePublished: (path: string) => Promise<boolean>;
   /** The changes of the other files. */
   readonly others: Period | undefined;
 }
 
-/** The file that a version must wait for. `isLasting`: for as long as it is busy. */
+/** The file that a version must wait for. With `isLasting`, the wait lasts as long as the file is busy. */
 export interface BlockingFile {
   readonly path: string;
   readonly isLasting: boolean;
@@ -88,6 +88,6 @@ function mayEndSoon(
   const grownBytes = (fileIn(source.files, path)?.length ?? 0) - (fileIn(published.files, path)?.length ?? 0);
   const isCopy = grownBytes > COPY_BYTES;
   if (others.lastMs <= sinceMs + SAME_STEP_MS) return lastedMs < pace.stillChangingMs || isCopy;
-  // A later save must not take the finished part of a copy along.
+  // A later save must not cause half of a copy to be published.
   return lastedMs < pace.busyMs || (isCopy && others.firstMs < sinceMs - SAME_STEP_MS);
 }

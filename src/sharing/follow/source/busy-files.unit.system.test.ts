@@ -133,7 +133,7 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
   }
 
   test('holds back the files before it in a long copy, even after a later save', async () => {
-    // The patience ends before the first scan.
+    // `stillChangingMs` passes before the first scan.
     const { published, publishes, reports, time } = await watch('films', { stillChangingMs: 300, quietMs: 500 });
     await at.write('films/1', 'whole');
     // The copy takes more than one step, and its pause is shorter than the quiet time.

@@ -1,5 +1,5 @@
 // A program that writes slowly, such as a download, leaves pauses that look like the end of its work. Linux shows that
-// it still has the file open. Other systems do not, and nobody sees the programs of other users or machines.
+// it still has the file open. Other systems do not, and programs of other users or machines are invisible everywhere.
 
 import { readFileSync, readlinkSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';

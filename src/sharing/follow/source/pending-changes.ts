@@ -1,10 +1,10 @@
-// When the paths changed that are not published yet. All times are on the monotonic clock.
+// Records when each path with unpublished changes has changed. All times are on the monotonic clock.
 
 import type { Clock } from '../../../runtime/clock.ts';
 import { EVERYTHING } from '../change-events.ts';
 import type { WatchPace } from './watch-pace.ts';
 
-/** Older ones are kept together, as EVERYTHING. */
+/** Beyond this, the oldest paths are merged into EVERYTHING. */
 const MAX_PATHS = 1_000;
 
 export interface Period {
@@ -13,11 +13,11 @@ export interface Period {
 }
 
 export class PendingChanges {
-  /** The files that were busy at the last look. The others do not wait for them to become quiet. */
+  /** The files that were busy at the last check. The others do not wait for them to become quiet. */
   busy: ReadonlySet<string> = new Set();
   readonly #pace: WatchPace;
   readonly #clock: Clock;
-  /** The one that changed last comes last. */
+  /** Ordered by the last change, oldest first. */
   readonly #byPath = new Map<string, Period>();
 
   constructor(pace: WatchPace, clock: Clock) {

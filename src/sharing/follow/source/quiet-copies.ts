@@ -19,7 +19,7 @@ import { RecentMap } from '../../../runtime/recent-map.ts';
 /** More than the files that may be busy together. */
 const MAX_LOST = 64;
 const MAX_COPY_BYTES = 256 * 1024 * 1024;
-/** The file is gone, or its writer keeps others out. */
+/** The file is gone, or its writer has locked it. */
 const UNAVAILABLE = new Set<unknown>(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'EBUSY']);
 
 /** A file as it was last published, with the state and the absolute path of its copy. */
@@ -42,7 +42,7 @@ export class QuietCopies {
     return last && last.files.table.indexInside(path) !== undefined;
   }
 
-  /** @returns `new` if the last torrent of the source lacks the file, and `lost` if its bytes cannot be had */
+  /** @returns `new` if the last torrent of the source lacks the file, and `lost` if its published bytes are gone */
   async of(path: string): Promise<QuietCopy | 'new' | 'lost'> {
     const last = await this.#memory.recall(this.#top, 'watched');
     const index = last?.files.table.indexInside(path);
@@ -89,7 +89,7 @@ async function copyChunks(file: string, copy: string, lengths: Float64Array, has
       if (bytesRead < length || !isRight) return false;
       await to.writeFile(buffer);
     }
-    // Its name vouches for its bytes.
+    // A copy with its final name is trusted without a check, so it must be durable first.
     await to.sync();
     await renamePatiently(part, copy);
     return true;

@@ -1,5 +1,5 @@
 // Reading causes events too: Windows reports a new time of last access, and SQLite creates and deletes files beside a
-// database. The state on the disk tells such an event from a change.
+// database. An `lstat` distinguishes such an event from a change.
 
 import { type BigIntStats, lstatSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// Followers delete what a new version lacks. These checks tell files that cannot be seen now from files that the user
-// deleted.
+// Followers delete what a new version lacks. These checks distinguish files that are temporarily unreachable from files
+// that the user deleted.
 
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ export interface LastPublished {
 /** Returns why a scan must not become the next version. */
 export async function lossIn(source: Source, last: LastPublished): Promise<SourceProblem | undefined> {
   const top = join(source.folder, source.name);
-  // Whoever may write there could otherwise have any folder published.
+  // Otherwise anybody with write access there could publish any folder through a link.
   if (last.isDirect && (await realpath(top).catch(() => top)) !== top) {
     return { code: 'SOURCE_GONE', message: `${top} leads through a link now; ${HELD} until it is back. ${ON_PURPOSE}` };
   }

@@ -39,7 +39,7 @@ async function scanned(t: TestContext) {
   return { scope, top, at, write, tell, scan, scanner };
 }
 
-test('looks only at the files that events name, and a full scan finds the rest', async (t) => {
+test('checks only the files that events name, and a full scan finds the rest', async (t) => {
   const { write, tell, scan, scanner } = await scanned(t);
   for (const path of ['a', 'sub/b', 'sub/c']) await write(path);
   tell('sub/b');

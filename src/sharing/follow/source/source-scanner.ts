@@ -1,4 +1,4 @@
-// Knows what a source contains. It looks only at the files that events name. Systems lose events without notice, so a
+// Knows what a source contains. It checks only the files that events name. Systems lose events without notice, so a
 // slow full scan finds the rest.
 
 import { basename, join } from 'node:path';
@@ -15,7 +15,7 @@ import type { WatchPace } from './watch-pace.ts';
 
 /** With more names than this, a full scan costs little more. */
 const MAX_NAMED = 100;
-/** The same as `scanShare`, for `pollMs`. */
+/** While polling, scans take at most this share of the time. */
 const POLL_SHARE = 0.1;
 
 export class SourceScanner {
@@ -28,13 +28,13 @@ export class SourceScanner {
   readonly #events: ChangeEvents;
   /** Undefined during a scan. */
   #last: Source | undefined;
-  /** Those of the last scan that has ended. */
+  /** The file states that the last finished scan found. */
   #states: ScannedStates | undefined;
   /** The paths that events have named since the last scan began. */
   #named = new Set<string>();
   /** The last full scan. `isCovered`: all its folders had a watch before it began. */
   #full = { tookMs: 0, nextAtMs: 0, isCovered: false };
-  /** True from a change without an event until the next event. */
+  /** Set when a scan finds a change that sent no event. The next event clears it. */
   #missesEvents = false;
 
   constructor(
@@ -101,7 +101,7 @@ export class SourceScanner {
     this.#missesEvents ||=
       unreported.length > 0 && this.#named.size === 0 && found !== undefined && this.#full.isCovered;
     const restMs = Math.max(this.#pace.rescanMs, this.scanMs / this.#pace.scanShare);
-    // A change between the scan and a new watch would go unheard.
+    // A change between the scan and a new watch would be missed.
     const nextAtMs = isCovered && unreported.length === 0 ? this.#scope.clock.now() + restMs : 0;
     this.#full = { tookMs: this.scanMs, nextAtMs, isCovered };
     return { source, unreported };
@@ -112,7 +112,7 @@ export class SourceScanner {
     this.#full.nextAtMs = 0;
   }
 
-  /** Makes the next scan look at this file. */
+  /** Makes the next scan check this file. */
   invalidateFile(path: string): void {
     this.#named.add(path);
   }
@@ -132,7 +132,8 @@ export class SourceScanner {
 
   readonly #isUnchanged = (path: string): boolean => {
     const isCompanion = databaseOf(path) !== undefined;
-    // The events of a long copy cost no look at the disk. But a reader of a database may never stop.
+    // Skip the `lstat` for the many events of a long copy. A database's companion files are always checked, because a
+    // mere reader can cause events forever.
     const isKnownChange = this.#named.has(path) || this.#named.size >= MAX_NAMED;
     if (isKnownChange && !isCompanion) return false;
     if (!this.#states?.isCurrent(path)) return false;

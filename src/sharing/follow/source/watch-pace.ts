@@ -1,11 +1,11 @@
 export const WATCH_PACE = {
   /**
-   * Silence after a single save. Half the time that changes have lasted is added, because a long copy has longer
-   * pauses.
+   * The quiet period after a single save. Half the time that changes have lasted is added, because a long copy has
+   * longer pauses.
    */
   quietMs: 400,
   longestQuietMs: 3_000,
-  /** Between looks while events cannot be trusted, a file is busy, or something is wrong. */
+  /** Between checks while events cannot be trusted, a file is busy, or something is wrong. */
   pollMs: 2_000,
   /** Between full scans otherwise. They find what sends no events, such as a change on a file server. */
   rescanMs: 15_000,
@@ -15,7 +15,10 @@ export const WATCH_PACE = {
   busyMs: 5_000,
   /** A file that is open for writing counts as finished when it has not changed for this long. */
   openFileMs: 30_000,
-  /** The user hears of changes that last longer. */
+  /**
+   * Changes that last longer are reported as STILL_CHANGING. A file that may be part of a copy holds back the others
+   * this long.
+   */
   stillChangingMs: 30_000,
 };
 

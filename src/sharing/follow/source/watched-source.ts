@@ -38,7 +38,10 @@ import { lossBehind, lossIn } from './source-losses.ts';
 import { differences, SourceScanner } from './source-scanner.ts';
 import { WATCH_PACE, type WatchPace } from './watch-pace.ts';
 
-/** A failure such as a full disk may come after minutes of hashing, so the same scan is tried again only this late. */
+/**
+ * A failure such as a full disk may come after minutes of hashing, so an unchanged source is retried only after this
+ * time.
+ */
 const RETRY_MS = 30_000;
 const INTENDED: ReadonlySet<LeftOutReason> = new Set(['excluded', 'excluded-before', 'ignored', 'temporary']);
 
@@ -79,11 +82,11 @@ export class WatchedSource implements VersionSource {
   readonly #notifier = new Notifier();
   #saved: SavedWatch;
   #phase: Phase = { name: 'current' };
-  /** Until the next look. */
+  /** Until the next check. */
   #waitMs = 0;
   /** The last version of this run. Each run shares once, which costs little if nothing has changed. */
   #published: { readonly source: Source; readonly leftOut: LeftOut[] } | undefined;
-  /** Raised by the next event: the scan at hand is then out of date. */
+  /** Aborted by the next event, which makes the current scan outdated. */
   #outdated = new AbortController();
   #forgetContent: (() => void) | undefined;
   #stopPublishing: (() => void) | undefined;
@@ -135,7 +138,7 @@ export class WatchedSource implements VersionSource {
   async publishFirst(scope: Scope): Promise<void> {
     const { path } = this.#saved;
     this.#saved = { ...this.#saved, isDirect: (await realpath(path).catch(() => path)) === path };
-    // The second scan comes so late that it would need a new thread.
+    // Without this, the idle thread would end before the second scan.
     scope.defer(keepTorrentThread(scope));
     this.#notifier.notify();
     while (this.#saved.sha1 === '') await this.#waitAndCheck(scope);
@@ -176,7 +179,7 @@ export class WatchedSource implements VersionSource {
     this.#waitMs = await this.#check(scope.signal);
   }
 
-  /** Scans the source once it is quiet, and publishes it if that is right. Returns the time until the next look. */
+  /** Scans the source once it is quiet, and publishes it if needed. Returns the time until the next check. */
   async #check(stop: AbortSignal): Promise<number> {
     await this.#almostQuiet(stop);
     const beganMs = this.#now();
@@ -184,8 +187,8 @@ export class WatchedSource implements VersionSource {
     const content = this.#parts.content(this.#saved.sha1);
     // Damaged bytes must not replace the good copies of the followers.
     const isUnusable = () => !content || (isBroken(content) && !damageOf(content));
-    const isNews = (scan: Source) => isUnusable() || !isSame(scan, this.#published?.source);
-    const hasChanged = isNews(source);
+    const needsVersion = (scan: Source) => isUnusable() || !isSame(scan, this.#published?.source);
+    const hasChanged = needsVersion(source);
     const lastFiles = content?.download?.info.files;
     const loss = hasChanged && this.#saved.sha1 !== '' && (await lossIn(source, this.#saved));
     if (loss) return this.#lose(loss);
@@ -214,7 +217,7 @@ export class WatchedSource implements VersionSource {
       const lastedMs = beganMs - this.#changes.sinceMs(version.path);
       return this.#waitFor(version, this.#scanner.waitMs(Math.min(lastedMs / 4, this.#pace.pollMs)));
     }
-    if (!isNews(version)) return this.#settle(version, beganMs);
+    if (!needsVersion(version)) return this.#settle(version, beganMs);
     const phase = this.#phase;
     if (phase.name === 'failed' && this.#now() < phase.retryAtMs && isSame(version, phase.source))
       return this.#scanner.pollMs;
@@ -222,7 +225,7 @@ export class WatchedSource implements VersionSource {
     return await this.#publish(version, beganMs, stop);
   }
 
-  /** The scan can use the end of the wait, because any event makes it void. */
+  /** The scan may overlap the end of the quiet period, because any event invalidates it. */
   async #almostQuiet(stop: AbortSignal): Promise<void> {
     const leftMs = () => this.#changes.quietInMs - Math.min(this.#scanner.scanMs, this.#pace.quietMs / 2);
     for (let waitMs = leftMs(); waitMs > 0; waitMs = leftMs()) {
@@ -242,7 +245,7 @@ export class WatchedSource implements VersionSource {
     return { source, isConfirmed: unreported.length === 0 };
   }
 
-  /** Closing a file sends no event, so each look asks again. @param source undefined if it is as it was published */
+  /** Closing a file sends no event, so each check asks again. @param source undefined if it is as it was published */
   async #findBusy(source: Source | undefined): Promise<BusyFile[]> {
     const open = source && (await filesBeingWritten(source, this.#pace.openFileMs, machineOf(this.#parts.scope).clock));
     const paths = [...new Set([...(open?.keys() ?? []), ...this.#changes.restless])];
@@ -333,7 +336,7 @@ export class WatchedSource implements VersionSource {
     return waitMs;
   }
 
-  /** This scan is the published version. Returns the time until the next look. */
+  /** This scan is the published version. Returns the time until the next check. */
   #settle(source: Source, scannedMs: number): number {
     const leftOut = source.leftOut.filter(({ reason }) => !INTENDED.has(reason)).slice(0, MAX_LISTED);
     this.#published = { source, leftOut };
@@ -357,8 +360,8 @@ export class WatchedSource implements VersionSource {
   #enter(phase: Phase): void {
     const before = this.#phase;
     this.#phase = phase;
-    const isNews = phase.name !== 'changing' || before.name !== 'changing' || before.problem !== phase.problem;
-    if (isNews) this.changed.emit();
+    const hasChanged = phase.name !== 'changing' || before.name !== 'changing' || before.problem !== phase.problem;
+    if (hasChanged) this.changed.emit();
   }
 
   /** It lasts until the next version, even if the source changes meanwhile. */

@@ -28,7 +28,7 @@ test('publishes edits, new folders and deletions under rising numbers', async ()
   assert.equal(at.peer.contents.all.filter(({ name }) => name === 'lesson').length, 1);
 });
 
-test('hears a change that is made directly after the first version', async () => {
+test('notices a change that is made directly after the first version', async () => {
   await at.write('first/task', 'a');
   const { published, publishes } = await at.watch('first', { afterSharing: () => at.write('first/sub/late', 'ab') });
   await publishes('sub/late:2 task:1');

@@ -36,7 +36,7 @@ export class MemberIntroductions<Message extends MemberMessage> {
     if (!state?.isAlone || !this.#newcomers.take()) return;
     const chosen = this.#drawFor(endpoint);
     const names = chosen.map((each) => formatEndpoint(each));
-    // These first, so that their firewalls are open when the newcomer connects.
+    // Notify the neighbours first, so that their firewalls are open when the newcomer connects.
     for (const other of neighbours) {
       if (other.endpoint && names.includes(formatEndpoint(other.endpoint))) other.send({ members: [endpoint] });
     }

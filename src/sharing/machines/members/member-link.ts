@@ -10,12 +10,12 @@ import { type ForeignState, MAX_MESSAGE_BYTES, type MemberMessage, type SwarmFor
 export const KEEP_ALIVE_MS = 60_000;
 /** A member that is silent for this time is gone. */
 export const SILENCE_MS = 150_000;
-/** The same two times between members that both promise `beats`. */
+/** These replace the two times above if both members promise heartbeats (`LinkState.beats`). */
 const BEAT_MS = 2_500;
 const MISSED_BEATS_MS = 6_000;
 /** The time for its handshake and its first state. */
 const GREETING_MS = 10_000;
-/** A member that sends more, or reads so little, is disconnected. Each message may cost two checks of a signature. */
+/** A member that sends faster, or leaves more unread, is disconnected. Each message may cost two signature checks. */
 const MESSAGES = { burst: 200, perSecond: 50 };
 const MAX_UNSENT_BYTES = 256 * 1024;
 const LENGTH_BYTES = 4;
@@ -35,7 +35,7 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
   readonly link: PeerLink;
   /** The other member's peer ID in hex; undefined before its handshake. */
   id: string | undefined;
-  /** What it said last; undefined before its first message. */
+  /** Its latest state; undefined before its first message. */
   state: Message['state'] | undefined;
   /** Set if the link was closed because the member speaks another protocol. */
   foreign: ForeignState | undefined;
@@ -45,13 +45,13 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
   hasTimedOut = false;
   readonly #owner: MemberLinkOwner<Message>;
   readonly #messages: Allowance;
-  /** Received bytes that are no whole message yet. */
+  /** Received bytes that do not form a whole message yet. */
   #buffered: Buffer = Buffer.alloc(0);
   /** The last state that was sent, encoded. */
   #sentState: Uint8Array | undefined;
   #sentMs: number;
   #receivedMs: number;
-  /** Whether our last state promised beats. */
+  /** Whether our last state promised heartbeats. */
   #beats = false;
   #isClosed = false;
 
@@ -78,7 +78,7 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
     const bytes = this.#owner.format.encode({ state });
     if (this.#sentState && Buffer.compare(bytes, this.#sentState) === 0) return;
     this.#sentState = bytes;
-    // The member owes beats only from now on.
+    // The member must send heartbeats only from now on, so restart its timeout.
     if (state.beats && !this.#beats) this.#receivedMs = this.#owner.clock.now();
     this.#beats = state.beats === true;
     this.#send(bytes);
@@ -92,7 +92,7 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
     const isBeating = this.#beats && this.state?.beats;
     const timeoutMs = isBeating ? MISSED_BEATS_MS : this.state ? SILENCE_MS : GREETING_MS;
     this.hasTimedOut = nowMs - this.#receivedMs >= timeoutMs;
-    // All links beat in the same tick, so that an idle machine wakes its network seldom.
+    // All links send their heartbeats in the same tick, so that an idle machine rarely wakes its network.
     const everyMs = isBeating ? BEAT_MS : KEEP_ALIVE_MS;
     if (this.hasTimedOut) this.close('it stopped responding');
     else if (Math.floor(nowMs / everyMs) > Math.floor(this.#sentMs / everyMs)) this.#send(new Uint8Array(0));

@@ -16,7 +16,7 @@ import { shortened } from '../../../peer/discovery/local/neighbour-messages.ts';
 export const MAX_MESSAGE_BYTES = 32 * 1024;
 export const MAX_NAME_BYTES = 63;
 export const ID_BYTES = 8;
-/** Of `MemberMessage.members`: the neighbours that a newcomer wants, and one to spare. */
+/** The most entries in `MemberMessage.members`: the neighbours that a newcomer wants, and one to spare. */
 export const MAX_INTRODUCED = 4;
 
 /** What a member of any swarm says about itself. A state replaces the one before. */
@@ -25,7 +25,7 @@ export interface LinkState {
   readonly port: number;
   /** It has no neighbour yet. In its first state, this asks for `members`. */
   readonly isAlone?: boolean | undefined;
-  /** Promises a message every few seconds to neighbours that promise the same. */
+  /** Promises a heartbeat every few seconds to neighbours that promise the same. */
   readonly beats?: boolean | undefined;
 }
 

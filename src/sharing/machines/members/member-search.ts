@@ -13,7 +13,7 @@ export interface MemberSources {
 /** One member's part in a swarm. */
 export interface Searcher {
   readonly members: Pick<Members<MemberMessage>, 'infoHash' | 'count' | 'add' | 'moved'>;
-  /** Whether the others look for this member. It then answers them first. */
+  /** Whether the others search for this member. It then answers them first. */
   readonly isPublisher: boolean;
   /** Whether it is such a member, or is in touch with one. */
   readonly hasPublisher: boolean;
@@ -28,7 +28,7 @@ export class MemberSearch {
   #inCluster: Announcing | undefined;
   #isLeecher: boolean;
   readonly #members: Searcher['members'];
-  /** `Audience.reach` at the last look. */
+  /** `Audience.reach` at the last `followAudience`. */
   #reach: string | undefined;
 
   /** Begins with the local network. */
@@ -80,12 +80,12 @@ export class MemberSearch {
     for (const each of [this.#nearby, this.#inCluster]) each?.morePeers();
   }
 
-  /** Tells everybody again where this member is. */
+  /** Announces this member again. */
   changed(): void {
     for (const each of [this.#nearby, this.#inCluster]) each?.changed();
   }
 
-  /** Meets the members anew if the swarm's audience has come to include other networks. */
+  /** Reconnects and announces again if the networks of the swarm's audience have changed. */
   followAudience(): void {
     const reach = this.#announced.audience?.reach;
     if (reach === this.#reach) return;

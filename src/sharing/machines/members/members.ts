@@ -94,7 +94,7 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
     scope.signal.addEventListener('abort', () => this.#closeAll('this peer leaves the swarm'));
   }
 
-  /** Those that have told their state. */
+  /** The members that have sent their state. */
   get greeted(): MemberLink<Message>[] {
     return [...this.all].filter(({ state }) => state);
   }
@@ -148,7 +148,9 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
     }
   }
 
-  /** Attempts that take long do not count here, so that dead addresses delay the others only by a tick. */
+  /**
+   * Pending connection attempts do not count as neighbours here, so a dead address delays the others by only one tick.
+   */
   tick(nowMs: number): void {
     for (const member of this.all) member.tick(nowMs);
     this.connect(WANTED_NEIGHBOURS - this.count);
@@ -158,8 +160,8 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
   }
 
   /**
-   * After a sleep or a move, connections are dead without a sign of it. New ones find that out sooner than waiting
-   * does.
+   * After a sleep or a move, connections may be dead without any error. Reconnecting is faster than waiting for their
+   * timeouts.
    */
   moved(): void {
     this.#closeAll('this machine has moved or slept');

@@ -3,9 +3,9 @@ import { isSameVersion, type PartVersion } from './part.ts';
 /** A file that changes more often during one run will never arrive. */
 const MOST_VERSIONS = 3;
 
-/** Tells progress from bytes that a server only sends again. */
+/** Distinguishes progress from bytes that a server only sends again. */
 export class BestSoFar {
-  /** How often it has been beaten. */
+  /** How often the highest byte count has grown. */
   advances = 0;
   #bytes = 0;
   #version: PartVersion | undefined;

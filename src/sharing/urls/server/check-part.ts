@@ -16,7 +16,7 @@ export interface CheckedPart extends HashedFile {
 }
 
 export interface Expected {
-  /** That the file gets. */
+  /** The name that the file gets. */
   readonly name: string;
   readonly sha256: string | undefined;
   readonly progress: UrlProgress;

@@ -1,4 +1,6 @@
 // The first request for a typed URL. Without a digest, it shows whether the URL is a torrent or a file.
+// It is a plain GET, because signed URLs often refuse HEAD, some servers punish small ranges, and some URLs work only
+// once. Its reply stays open during the election, so that the fetcher can continue with it.
 
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import { WebError } from '../../../peer/swarm/web/web-error.ts';

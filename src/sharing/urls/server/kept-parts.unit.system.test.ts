@@ -160,7 +160,7 @@ test('a short timeout leaves room to replace a silent connection', async (t) => 
   assert.deepEqual(site.askedRanges.at(-1), `bytes=${site.half}-`);
 });
 
-test('a wrong digest for a text is reported as that, however patient the user is', async (t) => {
+test('a wrong digest for a text is reported as that, however long the timeout is', async (t) => {
   const site = await TestSite.start(t, { bytes: Buffer.from('1,a\n'.repeat(9_999)), stops: ['cut'] });
   const user = await UrlUser.open(t, 'everything');
   const { reasonCode } = await user.failure(site.url(), { sha256: '0'.repeat(64), isUnattended: true });

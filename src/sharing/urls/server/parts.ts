@@ -21,7 +21,7 @@ export class Parts {
   readonly #joints = new Map<Part, number>();
   /** These have led to a wrong digest. The next run may resume them, because the fault may have been the server's. */
   readonly #suspects = new Set<Part>();
-  /** These were begun after that. */
+  /** The parts that were begun after a wrong digest. */
   readonly #secondTries = new Set<Part>();
   #hadSuspect = false;
 

@@ -29,7 +29,7 @@ export interface ReplySource {
   /** The first byte that was requested. */
   readonly from: number;
   readonly slot: Pick<Slot, 'isSpare' | 'keep'>;
-  /** Waits for the next bytes, but not permanently. */
+  /** Waits for the next bytes, with a timeout. */
   readonly awaitData: <Result>(next: Promise<Result>) => Promise<Result>;
 }
 
@@ -79,7 +79,7 @@ export class Reply {
     return this.source.scope.isClosed;
   }
 
-  /** True if only the closing of the connection marks its end, so that a cut looks the same. */
+  /** True if only the closing of the connection marks its end, so that a truncated reply cannot be detected. */
   get hasNoEnd(): boolean {
     return this.file.size === undefined && !/chunked\s*$/i.test(this.headers['transfer-encoding'] ?? '');
   }

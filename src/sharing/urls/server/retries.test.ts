@@ -38,7 +38,7 @@ for (const [name, fault] of Object.entries({
   'Retry-After': () => reply(503, { 'retry-after': '1500' }),
   RateLimit: () => reply(429, { ratelimit: '"resolvers";r=0;t=1500' }),
 })) {
-  test(`a timeout governs the patience with ${name}`, async (t) => {
+  test(`a timeout governs the retries with ${name}`, async (t) => {
     const outcomeWith = async (timeoutMs) => (await ask(t, fault, 70 * MINUTE_MS, { timeoutMs })).outcome;
     assert.equal(await outcomeWith(80 * MINUTE_MS), 'file');
     assert.match(await outcomeWith(30 * MINUTE_MS), /cannot fetch/);

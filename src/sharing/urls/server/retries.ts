@@ -56,7 +56,7 @@ export class Retries {
     this.#onWait = onWait;
   }
 
-  /** Whether anybody would wait for a hotel's login, or for the end of some maintenance. */
+  /** Whether to retry while a hotel's login page or a maintenance page replaces the file. */
   get waitsOutOutages(): boolean {
     return this.#options.timeoutMs !== undefined || this.#options.isUnattended === true;
   }

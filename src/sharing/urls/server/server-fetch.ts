@@ -30,7 +30,7 @@ const LONGEST_PAUSE_MS = 250;
 
 export interface ServerFetchOptions {
   readonly session: ServerSession;
-  /** That the file gets. */
+  /** The name that the file gets. */
   readonly name: string;
   /** The size of the file that has this name now; 0 if there is none. */
   readonly replacedBytes: number;
@@ -63,7 +63,7 @@ export class ServerFetch {
   readonly #tried = new Set<Part>();
   /** True if the last reply has begun the file, although a part was there. */
   #hasBegunAgain = false;
-  /** Of the last reply that may have been cut. */
+  /** The digest of the last reply that may have been truncated. */
   #lastDigest: string | undefined;
 
   constructor(parts: Parts, options: ServerFetchOptions) {
@@ -79,7 +79,7 @@ export class ServerFetch {
     return this.#version;
   }
 
-  /** Of the part that it works on. */
+  /** The size of the current part. */
   get bytes(): number {
     return this.#current?.bytes ?? 0;
   }

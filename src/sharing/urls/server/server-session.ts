@@ -47,7 +47,7 @@ export interface Wanted {
   readonly isUrgent?: boolean | undefined;
 }
 
-/** All requests of one download to its server, with what they share: cookies, patience, and what the server accepts. */
+/** All requests of one download to its server, with what they share: cookies, retries, and what the server accepts. */
 export class ServerSession {
   readonly address: WebAddress;
   readonly options: SessionOptions;

@@ -1,5 +1,5 @@
-// Each shared path has a key, which follows from that path and a secret of the user. The key signs the versions that the
-// path publishes.
+// Each shared path has a key, which is derived from that path and a secret of the user. The key signs the versions that
+// the path publishes.
 
 import { createHmac } from 'node:crypto';
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -74,7 +74,7 @@ export class PathKeys {
     if (own.key === hexOf(signer) && !(await this.#delivered.later(own))) return own;
     const { sha1, manifest, isPrivate } = own;
     const published = await lastOf(this.counter, signer);
-    // A power failure may have taken a first version, which is not synced.
+    // A power failure may have lost a first version, which is not synced.
     return await this.#delivered.next(signer, { sha1, manifest, isPrivate }, published, 1);
   }
 

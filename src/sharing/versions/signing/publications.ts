@@ -1,6 +1,6 @@
 // Trackers order the contents of a path by the time in their publications (bittorrent/publication.ts), and ignore a
 // time that is more than a day ahead of their own clock. A version's time is the epoch of its path plus its number, so
-// later clocks have no say.
+// later changes of the clock do not matter.
 
 import type { Publications, PublishedContent } from '../../../peer/content/content-announces.ts';
 import type { PathKeys } from './path-keys.ts';

@@ -30,7 +30,7 @@ test('a change gets the next number, no change keeps it, and old content gets a 
   assert.deepEqual([files, statSync(folder).mode & 0o777], [[`${last.key}.4`], 0o700]);
 });
 
-test('only the first version of a place looks at the clock', async (t) => {
+test('only the first version of a place reads the clock', async (t) => {
   const folder = temporaryFolder();
   const { scope, clock } = testScope(t);
   clock.epochMs = 1e12;

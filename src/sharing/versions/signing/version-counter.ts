@@ -102,8 +102,8 @@ export class VersionCounter {
     if (!file) return false;
     try {
       await file.writeFile(encodeVersion(version));
-      // The name may have been free only because another process has used it and moved on. Look before waiting for the
-      // disk: meanwhile others take the next numbers, and all would keep making each other try again.
+      // The name may have been free only because another process has used it and moved on. Check that before the sync.
+      // During a sync, other processes take the next numbers, so a later check could make all of them retry forever.
       const numbers = await this.#numbersOf(key);
       if (numbers.some((other) => other > number)) return false;
       // Most paths never get a second version, and should not wait for the disk. A lost number is repaired like a lost

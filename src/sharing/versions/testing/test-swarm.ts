@@ -110,7 +110,7 @@ export class TestSwarm {
     this.#t.after(stop);
     const publish = (version: Version, outdone?: (by: Version) => void) =>
       versions.publish({ version, content: { state: 'seeding' }, outdone });
-    /** Reports each version as whole, as soon as it hears of it. */
+    /** Reports each version as whole, as soon as it arrives. */
     const follow = (have: Version, others: readonly { readonly endpoint: PeerEndpoint }[]) => {
       const received: number[] = [];
       const problems: string[] = [];

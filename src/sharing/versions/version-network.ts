@@ -352,7 +352,10 @@ export class VersionNetwork {
     return { swarm, leave: () => void subscription.close() };
   }
 
-  /** Returns the swarm if this peer is a member already, or publishes its key. */
+  /**
+   * Returns the swarm if this peer is a member already, or publishes its key. A publisher joins only while it watches
+   * the path, or when a follower may be searching for it.
+   */
   #joinAsPublisher(id: string): Joined | undefined {
     const joined = this.#joined.get(id);
     const published = this.#published.get(id);

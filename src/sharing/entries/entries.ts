@@ -1,7 +1,12 @@
-// The list of entries, and the one rule for what belongs to which: a content belongs to the entry of its path.
+// The registry of entries. It finds an entry by its ID, by its place (a folder and a name), or by a sha1 that it has.
+// One rule assigns contents to entries: a content belongs to the entry of its path.
 //
-// A download does not know its path before its torrent has arrived. It has an entry without a place until then, and takes
-// that ID along to its path. If the path has an entry already, that one's ID stays, and the first ID leads there too.
+// A download does not know its path until its torrent has arrived. Until then, it has an entry without a place. It
+// then moves to the entry of its path, and the ID that the user has already seen stays valid:
+// - if that entry is empty, it takes over the ID;
+// - otherwise it keeps its own ID, and the download's ID becomes an alias for it.
+//
+// An empty entry has nothing in the user's list (`Entry.isEmpty`). Its object may still exist, but `get` hides it.
 
 import { basename, dirname, resolve } from 'node:path';
 import type { ContentJob, ContentOwner } from '../../peer/content/content-job.ts';
@@ -15,9 +20,10 @@ import { type EntryRecord, withValue } from './entry-record.ts';
 const ID_BYTES = 20;
 const NO_FIELDS: EntryRecord = {};
 
-/** `content` is undefined for a URL, and for a content that is expected. */
+/** The entry that a sha1 belongs to. */
 interface Membership {
   readonly entry: Entry;
+  /** Undefined for a download from a URL, and for a content that is not open yet. */
   readonly content: PeerContent | undefined;
 }
 
@@ -25,12 +31,12 @@ interface Membership {
 export class Entries implements ContentOwner {
   readonly audiences: EntryAudiences;
   readonly #parts: EntryParts;
-  /** By folder and name. A place keeps its object even while it is empty, because a command may be holding it. */
+  /** By folder, then by name. Even an empty entry stays here, because a command may still hold a reference to it. */
   readonly #placed = new Map<string, Map<string, PlacedEntry>>();
   readonly #placeless = new Set<Entry>();
   readonly #byId = new Map<string, Entry>();
-  /** The IDs of downloads that have joined another entry, with the ID of that one. */
-  readonly #joined = new Map<string, string>();
+  /** Maps the ID of a download that has moved into an existing entry to the ID of that entry. It is not stored. */
+  readonly #aliases = new Map<string, string>();
   readonly #bySha1 = new Map<string, Membership>();
 
   constructor(parts: EntryParts) {
@@ -38,19 +44,20 @@ export class Entries implements ContentOwner {
     this.audiences = new EntryAudiences(parts);
   }
 
-  /** Also the empty ones. */
+  /** Includes the empty entries. */
   get all(): Entry[] {
     return [...this.#placed.values().flatMap((byName) => byName.values()), ...this.#placeless];
   }
 
   /** Returns the entry with this ID, unless it is empty. */
   get(id: string): Entry | undefined {
-    const entry = this.#byId.get(this.#joined.get(id) ?? id);
+    const entry = this.#byId.get(this.#aliases.get(id) ?? id);
     return entry?.isEmpty ? undefined : entry;
   }
 
-  /** Returns the entry of a place, which may be empty. */
+  /** Returns the entry of a place, and creates an empty one if there is none. @param id for a new entry */
   at({ folder: given, savedAs }: Place, id?: string): PlacedEntry {
+    // A known folder is resolved already.
     const folder = this.#placed.has(given) ? given : resolve(given);
     const byName = this.#placed.get(folder) ?? new Map<string, PlacedEntry>();
     const known = byName.get(savedAs);
@@ -61,6 +68,7 @@ export class Entries implements ContentOwner {
     return entry;
   }
 
+  /** Like `at`, for a path as the user has typed it. */
   atPath(typed: string): PlacedEntry {
     const path = resolve(typed);
     return this.at({ folder: dirname(path), savedAs: basename(path) });
@@ -74,6 +82,7 @@ export class Entries implements ContentOwner {
     return [...(entry ? [entry] : []), ...this.above({ folder: parent })];
   }
 
+  /** Creates an entry for a download whose path is not known yet. */
   withoutPlace(id = this.#newId()): Entry {
     const entry = new Entry(id, this.#parts);
     this.#placeless.add(entry);
@@ -86,14 +95,17 @@ export class Entries implements ContentOwner {
     return this.withSha1(content.sha1);
   }
 
-  /** @param sha1 one of `Entry.sha1s` */
+  /** Returns the entry that has this sha1 in `Entry.sha1s`. If its content has a new path, it is reassigned first. */
   withSha1(sha1: string): Entry | undefined {
     const content = this.#parts.contents.get(sha1);
     if (content) this.#assign(content);
     return this.#bySha1.get(sha1)?.entry;
   }
 
-  /** Reads the entries of earlier runs. @param expectsContents true if the peer will resume them */
+  /**
+   * Reads the stored entries.
+   * @param expectsContents true if the peer will resume their contents. Each stored sha1 then joins its entry in advance
+   */
   async load(expectsContents: boolean): Promise<void> {
     for (const { id, place, saved = NO_FIELDS } of await this.#parts.records.load()) {
       const entry = place ? this.at(place, id) : this.withoutPlace(id);
@@ -105,69 +117,52 @@ export class Entries implements ContentOwner {
     }
   }
 
-  /** Ends the entries of earlier runs of which nothing was resumed. */
+  /** Call this once the contents are resumed. It drops the stored sha1s and entries that have not come back. */
   async prune(): Promise<void> {
     for (const [sha1, { entry, content }] of this.#bySha1) {
       const { contents, url } = entry.saved ?? NO_FIELDS;
-      if (!content && !contents?.[sha1] && url?.id !== sha1) this.leave(sha1);
+      const hasJob = Boolean(contents?.[sha1]) || url?.id === sha1;
+      if (!content && !hasJob) this.leave(sha1);
     }
-    // The disk of an update may be away.
+    // An entry with an unfinished update stays, because its disk may only be unmounted.
     for (const entry of this.all.filter(({ isEmpty, saved }) => isEmpty && saved && !saved.update)) {
-      // A path whose bytes are served from another one keeps its ID for its next version.
+      // A path that still exists keeps its ID for its next version. Another path may be serving the same bytes.
       if (entry.path === undefined || !(await mayExist(entry.path))) this.endIfEmpty(entry);
     }
   }
 
-  /** Gives a sha1 to an entry, with all that is stored about it. Its content may come later. */
+  /** Assigns a sha1 to an entry, and moves what its former entry has stored about it. Its content may open later. */
   join(sha1: string, entry: Entry): void {
-    const { records, contents } = this.#parts;
-    const from = this.#bySha1.get(sha1)?.entry;
-    const content = contents.get(sha1);
+    const former = this.#bySha1.get(sha1)?.entry;
+    const content = this.#parts.contents.get(sha1);
     this.#bySha1.set(sha1, { entry, content });
-    if (from === entry) {
-      this.audiences.joined(entry, content);
-      this.#write();
-      return;
-    }
-    const receipt = from?.saved?.receipts?.[sha1];
-    const taken = from && this.#takeOut(sha1, from);
-    // A download that moves is still the same item. Two shared paths with equal bytes are not.
-    const { sharedMs, place } = (from?.place && content?.wanted) ?? {};
-    const isSameItem = sharedMs === undefined && place === undefined;
-    if (from && isSameItem && from.contents.length === 0 && !from.saved?.url) this.#passId(from, entry);
-    entry.sha1s = entry.sha1s.concat(sha1);
-    if (taken)
-      records.set(entry, merged(entry.saved, sharedMs === undefined ? taken : { deliveries: taken.deliveries }));
-    if (receipt) records.set(entry, { ...entry.saved, receipts: withValue(entry.saved?.receipts, sha1, receipt) });
-    if (!entry.place && entry.saved?.sha1 !== sha1) records.set(entry, { ...entry.saved, sha1 });
-    if (!entry.saved) records.set(entry, NO_FIELDS);
-    this.audiences.joined(entry, content, isSameItem ? from?.saved : undefined);
-    if (from && isSameItem) this.endIfEmpty(from);
+    if (former === entry) this.audiences.joined(entry, content);
+    else this.#move(sha1, content, former, entry);
     this.#write();
   }
 
-  /** The reverse of `join`. An entry with a place keeps its ID, because its next version may be about to come. */
+  /** The reverse of `join`. An entry with a place keeps its ID, because its next version may follow. */
   leave(sha1: string): void {
     const entry = this.#bySha1.get(sha1)?.entry;
     if (!entry) return;
     this.#bySha1.delete(sha1);
-    this.#takeOut(sha1, entry);
+    this.#detach(sha1, entry);
     if (!entry.place) this.endIfEmpty(entry);
     this.#write();
   }
 
-  /** Ends an entry and its ID, unless the list still has something of it. */
+  /** If an entry is empty, deletes its row and retires its ID. The next item at the same place gets a new ID. */
   endIfEmpty(entry: Entry): void {
     if (!entry.isEmpty) return;
-    for (const [id, heir] of this.#joined) if (heir === entry.id) this.#joined.delete(id);
-    // The next run must still find an interrupted switch.
+    for (const [alias, id] of this.#aliases) if (id === entry.id) this.#aliases.delete(alias);
+    // Only an unfinished update stays stored, so that the next run can finish its switch.
     const update = entry.saved?.update;
     this.#setId(entry, this.#newId(), update && { update });
     if (this.#placeless.delete(entry)) this.#byId.delete(entry.id);
     this.#write();
   }
 
-  // ---- For the list of contents ----
+  // ---- `ContentOwner`: called by the list of contents ----
 
   contentChanged(sha1: string): void {
     const content = this.#parts.contents.get(sha1);
@@ -188,26 +183,55 @@ export class Entries implements ContentOwner {
     await entry?.save({ contents: withValue(entry.saved?.contents, sha1, job) });
   }
 
+  // ---- Moving sha1s and IDs between entries ----
+
+  /** Puts a content into the entry of its path. Without a path, it stays in its entry, or gets one. */
   #assign(content: PeerContent): void {
     const { sha1, place } = content;
     const placed = place && this.at(place);
     const earlier = this.#bySha1.get(sha1);
-    // The same bytes may be added elsewhere while their removal is still under way.
-    const isOther = earlier?.content && earlier.content !== content && earlier.entry !== placed;
-    if (isOther && !this.#parts.contents.isReplacing(sha1)) this.leave(sha1);
+    // The user may add the same bytes at another path while their removal is still under way. That is a new item, and
+    // must inherit nothing from the removed one.
+    const isNewItem = earlier?.content && earlier.content !== content && earlier.entry !== placed;
+    if (isNewItem && !this.#parts.contents.isReplacing(sha1)) this.leave(sha1);
     const known = this.#bySha1.get(sha1);
     const entry = placed ?? known?.entry ?? this.#awaiting(content) ?? this.withoutPlace();
     if (entry !== known?.entry || content !== known.content) this.join(sha1, entry);
   }
 
-  /** Returns the entry that has been waiting for a content of this name. */
+  /** Returns the entry in which `get --follow` waits for a content of this name, if there is one. */
   #awaiting({ folder, saveAs = '' }: PeerContent): Entry | undefined {
     const entry = this.#placed.get(folder)?.get(saveAs);
     return entry?.saved?.awaited && entry.sha1s.length === 0 ? entry : undefined;
   }
 
+  /** @param from undefined if the sha1 had no entry */
+  #move(sha1: string, content: PeerContent | undefined, from: Entry | undefined, to: Entry): void {
+    const { records } = this.#parts;
+    const receipt = from?.saved?.receipts?.[sha1];
+    const fields = from && this.#detach(sha1, from);
+
+    // A download that moves is still the same item, and keeps its ID and its networks. A content that was shared from
+    // another path, or opened for another place, is a second item with equal bytes.
+    const options = from?.place ? content?.wanted : undefined;
+    const isShared = options?.sharedMs !== undefined;
+    const isSameItem = !isShared && options?.place === undefined;
+    if (from && isSameItem && from.contents.length === 0 && !from.saved?.url) this.#passId(from, to);
+
+    to.sha1s = to.sha1s.concat(sha1);
+    if (fields) records.set(to, merged(to.saved, isShared ? { deliveries: fields.deliveries } : fields));
+    if (receipt) records.set(to, { ...to.saved, receipts: withValue(to.saved?.receipts, sha1, receipt) });
+    // Without a place, only the sha1 tells the next run which content the row belongs to.
+    if (!to.place && to.saved?.sha1 !== sha1) records.set(to, { ...to.saved, sha1 });
+    // Even a row without fields stores the ID.
+    if (!to.saved) records.set(to, NO_FIELDS);
+
+    this.audiences.joined(to, content, isSameItem ? from?.saved : undefined);
+    if (from && isSameItem) this.endIfEmpty(from);
+  }
+
   /** Removes a sha1 from an entry. Returns the fields that were stored about it, if there were any. */
-  #takeOut(sha1: string, entry: Entry): EntryRecord | undefined {
+  #detach(sha1: string, entry: Entry): EntryRecord | undefined {
     entry.sha1s = entry.sha1s.filter((each) => each !== sha1);
     const saved = entry.saved ?? NO_FIELDS;
     const job = saved.contents?.[sha1];
@@ -224,13 +248,15 @@ export class Entries implements ContentOwner {
     return { url, contents: job && { [sha1]: job }, deliveries: delivery && { [sha1]: delivery } };
   }
 
+  /** Makes the ID of `from` lead to `to`, as its own ID or as an alias. `from` gets a new one. */
   #passId(from: Entry, to: Entry): void {
     const { id } = from;
     this.#setId(from, this.#newId(), from.saved);
     if (to.isEmpty) this.#setId(to, id, to.saved);
-    else this.#joined.set(id, to.id);
+    else this.#aliases.set(id, to.id);
   }
 
+  /** Rows are keyed by ID, so the old row is deleted. @param record for the new row; undefined writes none */
   #setId(entry: Entry, id: string, record: EntryRecord | undefined): void {
     const { records } = this.#parts;
     records.set(entry, undefined);
@@ -240,7 +266,7 @@ export class Entries implements ContentOwner {
     records.set(entry, record);
   }
 
-  /** No sync is needed: the rows of a new content come later, and make this durable too. */
+  /** Writes without a sync. The rows of a new content are written later, and their sync covers this write too. */
   #write(): void {
     const { records } = this.#parts;
     records.write(false).catch(records.warn);
@@ -251,6 +277,7 @@ export class Entries implements ContentOwner {
   }
 }
 
+/** Adds the fields that `#detach` has returned to the record of another entry. */
 function merged(record: EntryRecord | undefined, { url, contents, deliveries }: EntryRecord): EntryRecord {
   return {
     ...record,

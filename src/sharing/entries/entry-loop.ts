@@ -30,7 +30,7 @@ export interface LoopOwner {
 export class EntryLoop {
   readonly #owner: LoopOwner;
   readonly #parts: Pick<PathParts, 'scope' | 'contents'>;
-  /** Those that have not begun, the oldest first. */
+  /** The commands that have not begun, the oldest first. */
   readonly #commands: LoopCommand[] = [];
   #looping: Promise<void> | undefined;
   #source: VersionSource | undefined;

@@ -97,7 +97,7 @@ export interface EntryRecord {
   readonly contents?: Readonly<Record<string, ContentJob>> | undefined;
   /** By sha1. */
   readonly twins?: Readonly<Record<string, StoredTwin>> | undefined;
-  /** By the IDs that `control/deliveries/` gives them. */
+  /** By the IDs that `../send/deliveries/` gives them. */
   readonly deliveries?: Readonly<Record<string, object>> | undefined;
   /** For the keys of its present and its next version. */
   readonly receivedUpdates?: readonly ReceivedUpdate[] | undefined;

@@ -25,12 +25,12 @@ export interface EntryParts extends VersionedPathParts {
 export class Entry implements RecordedEntry, LoopOwner {
   /** 40 hexadecimal digits, so that it fits wherever a sha1 does. Only `Entries` changes it, like `sha1s`. */
   id: string;
-  /** Of its contents, and `WebStatus.id` if it comes from a URL. The oldest first. */
+  /** The sha1s of its contents, and `WebStatus.id` if it comes from a URL. The oldest comes first. */
   sha1s: readonly string[] = [];
   saved: EntryRecord | undefined;
   protected readonly parts: EntryParts;
   #loop: EntryLoop | undefined;
-  /** The kept files that the last look did not find. They stay stored, because their disk may only be away. */
+  /** The kept files that the last check did not find. They stay stored, because their disk may only be unmounted. */
   #absent: ReadonlySet<KeptFile> | undefined;
 
   constructor(id: string, parts: EntryParts) {
@@ -72,7 +72,7 @@ export class Entry implements RecordedEntry, LoopOwner {
     return Object.keys(this.saved?.twins ?? {});
   }
 
-  /** Whether the user's list has nothing of it. */
+  /** Whether the user's list shows nothing for it. */
   get isEmpty(): boolean {
     const { awaited, twins } = this.saved ?? {};
     return this.sha1s.length === 0 && !this.source && !awaited && !twins && this.next === undefined;
@@ -87,8 +87,8 @@ export class Entry implements RecordedEntry, LoopOwner {
     if (files.length > 0) this.save({ kept: joinKept(this.kept, files) }).catch(this.parts.records.warn);
   }
 
-  /** Leaves out of `kept` what the user has moved or deleted since. */
-  async lookForKept(): Promise<void> {
+  /** Checks the disk, and hides the files of `kept` that the user has moved or deleted. */
+  async checkKept(): Promise<void> {
     const stored = this.#storedKept;
     if (stored.length === 0) return;
     const found = await keptList(stored, []);

@@ -9,7 +9,7 @@ export async function keptList(listed: readonly KeptFile[], added: readonly Kept
   return last.filter((_, at) => areThere[at]);
 }
 
-/** Like `keptList`, without a look at the disk. */
+/** Like `keptList`, but does not check that the files exist. */
 export function joinKept(listed: readonly KeptFile[], added: readonly KeptFile[]): KeptFile[] {
   const known = new Set(listed.map(({ keptAs }) => keptAs));
   return [...listed, ...added.filter(({ keptAs }) => !known.has(keptAs))].slice(-MAX_LISTED);

@@ -55,7 +55,7 @@ export interface SavedFollow extends Saved {
   readonly folder: string;
   /** Missing until the metadata of the first download is known. */
   readonly savedAs?: string | undefined;
-  /** The highest version that was heard of. Its key is the pinned one. */
+  /** The highest version that is known to exist. Its key is the pinned one. */
   readonly newest?: Version | undefined;
   /** The addresses that the user named. */
   readonly peers: readonly PeerEndpoint[];

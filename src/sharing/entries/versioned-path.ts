@@ -70,7 +70,7 @@ export class VersionedPath {
     this.#parts = parts;
   }
 
-  /** The sha1 of the content that is there, once it was shared, or an update or a source has looked. */
+  /** The sha1 of the content at this path. Undefined until a share, an update or a source has determined it. */
   get present(): string | undefined {
     return this.#present;
   }
@@ -395,7 +395,7 @@ export class VersionedPath {
     return await act(stage).finally(() => this.#unlock(stage, 'staged'));
   }
 
-  /** Takes note of a switch. Returns what the user must hear of it, and of an earlier one that is unreported. */
+  /** Records a switch. Returns what to report to the user about it, and about an earlier one that is unreported. */
   #switched(handOver: HandOver): UpdateStatus {
     const status = statusAfter(this.place.folder, handOver, this.#parts.unreported.get(this));
     this.#present = handOver.record.sha1;

@@ -78,7 +78,7 @@ export class Paths {
     await updates.listFailed();
     await this.entries.prune();
     await this.twins.restore();
-    for (const entry of this.entries.all.filter(({ kept }) => kept.length > 0)) await entry.lookForKept();
+    for (const entry of this.entries.all.filter(({ kept }) => kept.length > 0)) await entry.checkKept();
   }
 
   /**

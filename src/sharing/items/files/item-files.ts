@@ -103,7 +103,7 @@ export class ItemFiles {
   }
 
   async #keptRows(): Promise<KeptRow[]> {
-    await this.#entry?.lookForKept();
+    await this.#entry?.checkKept();
     const rows = (this.#entry?.kept ?? []).map(async ({ path: was, keptAs }) => {
       const path = this.#inside(keptAs);
       return { path, was: this.#inside(was), size: (await this.#find(path))?.size ?? null };

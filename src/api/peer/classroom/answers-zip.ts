@@ -8,9 +8,9 @@ import { answersOf, countOf, earlierVersionsOf, type ListedAnswer } from '../../
 import type { Collection } from '../../../sharing/classroom/hand-ins.ts';
 import type { ServedFile } from '../../../sharing/items/files/served-content.ts';
 import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
-import { folderOfSender } from '../../../sharing/items/machine-names.ts';
 import type { PeerService } from '../../../sharing/items/service/peer-service.ts';
 import { lacksInWords } from '../../../sharing/items/share/left-out.ts';
+import { folderOfSender } from '../../../sharing/send/sender-folder.ts';
 import { type ZipStream, zipStream } from '../links/zip-stream.ts';
 import { readableContent } from '../peer-routes.ts';
 

@@ -1,7 +1,7 @@
 // A machine ignores its own offers. In the foreground, the wait fails for that reason. The background peer would wait
 // for days, so the command does not hand such a target over.
 
-import { OWN_MACHINE } from '../../../sharing/items/machine-names.ts';
+import { OWN_MACHINE } from '../../../sharing/send/silent-targets.ts';
 import { CommandError } from '../../command-error.ts';
 
 /** As in the foreground, the other targets are served. @throws {CommandError} NOT_EVERYWHERE; as `handOver` */

@@ -9,7 +9,7 @@ import { stateInWords } from '../../../sharing/send/deliveries/delivery-summary.
 import { watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { followerLines } from './follower-lines.ts';
-import { FollowingNews, type NewsOptions } from './following-news.ts';
+import { FollowingNews, type NewsOptions } from './following-reporter.ts';
 
 /** These problems can keep a follower from starting. An open file does so if it holds up an interrupted switch. */
 const PASSING_PROBLEMS: ReadonlySet<string> = new Set(['UNMOUNTED', 'DATABASE_OPEN', 'FILE_OPEN']);

@@ -22,7 +22,7 @@ import { stillPaused } from '../running/still-paused.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { choicesOf, type GetOptions } from './get-choices.ts';
 import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellWaiting } from './get-lines.ts';
-import { UrlNews } from './url-news.ts';
+import { UrlNews } from './url-reporter.ts';
 
 /** A peer nearby sends its list of files within this time. */
 const FILE_LIST_MS = 5_000;

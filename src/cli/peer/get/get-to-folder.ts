@@ -24,7 +24,7 @@ import { withPeer } from '../with-peer.ts';
 import { choicesOf, type GetOptions, optionsForEach } from './get-choices.ts';
 import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellStillSharing, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
-import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
+import { serveWaiting, tellOthersHow, UrlNews } from './url-reporter.ts';
 import { waitForTurn } from './wait-for-turn.ts';
 
 type GetRequest = LocalGetOptions & { readonly text: string };

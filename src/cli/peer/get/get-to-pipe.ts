@@ -14,7 +14,7 @@ import type { PeerCommandOptions } from '../peer-options.ts';
 import { TEMPORARY_ADVICE, withPrivateFolder } from '../private-folder.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
-import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
+import { serveWaiting, tellOthersHow, UrlNews } from './url-reporter.ts';
 import type { UrlOptions } from './url-options.ts';
 
 /** After a failure, the error has this long to appear before a write that nobody reads is abandoned. */

@@ -18,7 +18,7 @@ import { deliveryCount, deliveryLines, deliveryState } from '../send/delivery-li
 import { shortSha1 } from '../short-sha1.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
-import { stallLine } from '../view/stall-news.ts';
+import { stallLine } from '../view/stall-reporter.ts';
 import { takenNews } from '../view/taken-lines.ts';
 import { stateWord } from '../view/transfer-lines.ts';
 import { dataOfPeer } from './peer-data.ts';

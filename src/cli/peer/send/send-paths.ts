@@ -15,7 +15,7 @@ import { nothingIsShared } from '../nothing-is-shared.ts';
 import { keyHints, sendingKey } from '../sending-key.ts';
 import { pauseEarlierOffers } from '../share/earlier-offers.ts';
 import { choicesFor } from '../share/included-paths.ts';
-import { lookFirst } from '../share/look-first.ts';
+import { lookFirst } from '../share/preflight.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { refuseTimeout } from '../timeout-option.ts';
 import { CodeQuestions } from './code-questions.ts';

@@ -42,7 +42,7 @@ import { secretPaths } from '../secret-paths.ts';
 import { keyHints, keyOverruledBy, sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
-import { PeerNews } from './peer-news.ts';
+import { PeerNews } from './peer-reporter.ts';
 import { remotePagesOf } from './remote-pages.ts';
 
 const otherProcess = () => import('./other-process.ts');

@@ -37,7 +37,7 @@ import { saveStandardInput } from '../standard-input.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { pauseEarlierOffers } from './earlier-offers.ts';
 import { choicesFor } from './included-paths.ts';
-import { lookFirst } from './look-first.ts';
+import { lookFirst } from './preflight.ts';
 import type { ShareOptions } from './share-options.ts';
 import { checkCluster, TrackerCheck } from './tracker-check.ts';
 

@@ -11,7 +11,7 @@ import { LiveView } from '../../terminal/live-view.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../../terminal/output.ts';
 import { DEFAULT_COLUMNS } from '../../terminal/table.ts';
 import { renamedLines, warningOf } from './peer-warning.ts';
-import { StallNews } from './stall-news.ts';
+import { StallNews } from './stall-reporter.ts';
 import { takenNews } from './taken-lines.ts';
 import { averageRate, type Transfer, transferLines } from './transfer-lines.ts';
 

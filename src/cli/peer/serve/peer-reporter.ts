@@ -4,12 +4,12 @@ import type { IncomingCode, UndecidedOffer } from '../../../sharing/items/servic
 import { isIncomplete } from '../../../sharing/items/share/left-out.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
-import { FollowingNews } from '../follow/following-news.ts';
+import { FollowingNews } from '../follow/following-reporter.ts';
 import { incomingLine, offerLine, replacedFiles } from '../send/offer-lines.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
-import { StallNews } from '../view/stall-news.ts';
+import { StallNews } from '../view/stall-reporter.ts';
 import { takenNews } from '../view/taken-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 

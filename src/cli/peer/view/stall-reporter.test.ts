@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
-import { StallNews } from './stall-news.ts';
+import { StallNews } from './stall-reporter.ts';
 
 test('programs hear each change of the code, and people hear each code once', () => {
   const events: unknown[] = [];

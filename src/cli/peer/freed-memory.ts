@@ -1,6 +1,6 @@
 import { loadNative } from '../../net/platform.ts';
 
-export const LOOK_MS = 30_000;
+export const RELEASE_INTERVAL_MS = 30_000;
 /** The peer is quiet if its main thread works for less than this share of the time. A busy one would soon need the memory again. */
 const QUIET_SHARE = 0.05;
 /** Larger blocks are rare, such as the copies of a long file list. Buffers that come and go with the data are smaller. */
@@ -15,10 +15,10 @@ export function returnFreedMemory(): void {
     native?.fixMallocThresholds(LARGE_BLOCK_BYTES, 2 * LARGE_BLOCK_BYTES),
   );
   let last = performance.eventLoopUtilization();
-  const look = async () => {
+  const releaseIfQuiet = async () => {
     const { utilization } = performance.eventLoopUtilization(last);
     last = performance.eventLoopUtilization();
     if (utilization < QUIET_SHARE) (await loadNative(() => import('../../net/linux/libc.ts')))?.releaseFreedMemory();
   };
-  setInterval(look, LOOK_MS).unref();
+  setInterval(releaseIfQuiet, RELEASE_INTERVAL_MS).unref();
 }

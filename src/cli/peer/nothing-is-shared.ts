@@ -9,14 +9,14 @@ export function nothingIsShared(peer: LocalPeer, machines?: SendToMachines): Pro
   return new Promise((_, reject) => {
     const isOver = (content: ContentStatus) =>
       hasFailed(content) && !content.following && !machines?.isRetrying(content.sha1);
-    const look = () => {
+    const check = () => {
       if (!peer.contents.every(isOver)) return;
       reject(new CommandError('PAUSED', 'nothing is left to share; see the messages above'));
     };
     peer.on((event) => {
-      if (event.type === 'state' && hasFailed(event.content)) look();
+      if (event.type === 'state' && hasFailed(event.content)) check();
     });
-    machines?.retried.on(look);
-    look();
+    machines?.retried.on(check);
+    check();
   });
 }

@@ -4,7 +4,7 @@ import { asking, testNetwork } from '../../../test/harness/test-network.ts';
 import { hasBatchedCalls } from '../../net/platform.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { LOOK_MS } from './freed-memory.ts';
+import { RELEASE_INTERVAL_MS } from './freed-memory.ts';
 import { peerRunningCommand } from './peer-options.ts';
 import { withPeer } from './with-peer.ts';
 
@@ -34,7 +34,7 @@ test('a command whose peer is quiet returns freed memory to the system', { skip 
   await withPeer(options, { keeps: 'downloads', downloads: folder }, async () => {
     await leaveGaps();
     const before = process.memoryUsage.rss();
-    t.mock.timers.tick(LOOK_MS);
+    t.mock.timers.tick(RELEASE_INTERVAL_MS);
     await waitFor('the memory to return', () => process.memoryUsage.rss() < before - FREED_BYTES / 2);
   });
 });

@@ -4,7 +4,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import type { Confirm } from '../../../sharing/base/peer-control.ts';
 import type { CodesView } from '../send/code-schemas.ts';
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 type Question = CodesView['toConfirm'][number];
 
@@ -29,7 +29,7 @@ export async function answerCodes(delivery: AskedDelivery, confirm: Confirm, sco
       asked.set(question.id, asking);
       void relay(question, delivery, confirm, asking.signal);
     }
-    await scope.sleep(LOOK_MS);
+    await scope.sleep(POLL_MS);
   }
 }
 

@@ -5,7 +5,7 @@ import type { ContentStatus, FollowingStatus, LeftOut } from '../../../sharing/b
 import { endsTheWait } from '../../../sharing/items/status/completion.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes, formatSaving, resultLines } from '../../terminal/table.ts';
-import { keptNews } from '../view/kept-lines.ts';
+import { keptReport } from '../view/kept-lines.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
@@ -15,7 +15,7 @@ const MS = 1_000;
 
 type Printer = Pick<TransferView, 'say' | 'hint' | 'warn'>;
 
-/** What the user has heard of one path. */
+/** What has been printed about one path. */
 interface Told {
   readonly following: FollowingStatus | undefined;
   /** The message of the last problem, until it is over. */
@@ -24,30 +24,30 @@ interface Told {
   readonly update: { readonly number: number; readonly sinceMs: number } | undefined;
 }
 
-export interface NewsOptions {
+export interface ReporterOptions {
   /** Returns further fields for the event of a published version. */
   readonly published?: (content: ContentStatus) => object;
   /** True if the command itself fails with problems that end the wait for a download. */
   readonly isAwaited?: boolean;
 }
 
-export class FollowingNews {
+export class FollowingReporter {
   readonly #view: Printer;
-  readonly #options: NewsOptions;
+  readonly #options: ReporterOptions;
   /** By `FollowingStatus.id`. */
   readonly #told = new Map<string, Told>();
 
-  constructor(view: Printer, options: NewsOptions = {}) {
+  constructor(view: Printer, options: ReporterOptions = {}) {
     this.#view = view;
     this.#options = options;
   }
 
-  /** Takes this as known, so that only what happens later is printed. */
+  /** Marks this status as printed, so that only later changes appear. */
   know({ following }: ContentStatus): void {
     if (following) this.#told.set(following.id, { following, problem: following.problem?.message, update: undefined });
   }
 
-  /** Takes note of a problem that was told before the path had a status. */
+  /** Records a problem that was printed before the path had a status. */
   knowProblem({ following }: ContentStatus, problem: string): void {
     if (following) this.#told.set(following.id, { following: undefined, problem, update: undefined });
   }
@@ -57,7 +57,8 @@ export class FollowingNews {
     this.#view.warn(problem.message);
   }
 
-  hear(content: ContentStatus): void {
+  /** Prints what has changed since the last status of this path. */
+  update(content: ContentStatus): void {
     const { following, sha1 } = content;
     if (following?.sha1 !== sha1) return;
     const { id, role, version, newest, state } = following;
@@ -130,7 +131,7 @@ export class FollowingNews {
     for (const file of [...(content.update?.kept ?? []), ...kept]) {
       if (known.has(file.keptAs)) continue;
       known.add(file.keptAs);
-      const { line, event } = keptNews(file);
+      const { line, event } = keptReport(file);
       this.#view.say([line], event);
     }
   }

@@ -9,7 +9,7 @@ import { stateInWords } from '../../../sharing/send/deliveries/delivery-summary.
 import { watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { followerLines } from './follower-lines.ts';
-import { FollowingNews, type NewsOptions } from './following-reporter.ts';
+import { FollowingReporter, type ReporterOptions } from './following-reporter.ts';
 
 /** These problems can keep a follower from starting. An open file does so if it holds up an interrupted switch. */
 const PASSING_PROBLEMS: ReadonlySet<string> = new Set(['UNMOUNTED', 'DATABASE_OPEN', 'FILE_OPEN']);
@@ -22,12 +22,12 @@ interface Shown {
 }
 
 /**
- * What `share --watch` and `get --follow` show while they run: the progress of each version, news, and the followers.
+ * What `share --watch` and `get --follow` show while they run: the progress of each version, events, and followers.
  */
 export class FollowingView {
   readonly #peer: LocalPeer;
   readonly #view: TransferView;
-  readonly #news: FollowingNews;
+  readonly #reporter: FollowingReporter;
   /** A terminal has a table of the followers instead of a line for each change. */
   readonly #hasTable: boolean;
   /** The warnings that were printed. */
@@ -35,14 +35,14 @@ export class FollowingView {
   /** By `FollowingStatus.id`. */
   readonly #shown = new Map<string, Shown>();
 
-  constructor(peer: LocalPeer, view: TransferView, options: NewsOptions & { readonly json: boolean }) {
+  constructor(peer: LocalPeer, view: TransferView, options: ReporterOptions & { readonly json: boolean }) {
     this.#peer = peer;
     this.#view = view;
-    this.#news = new FollowingNews(view, options);
+    this.#reporter = new FollowingReporter(view, options);
     this.#hasTable = !options.json && watchedTerminal() !== undefined;
-    peer.on((event) => event.type === 'following' && this.#hear(event.content));
+    peer.on((event) => event.type === 'following' && this.#update(event.content));
     peer.onFollowers(() => {
-      for (const shown of this.#shown.values()) this.#hearFollowers(shown);
+      for (const shown of this.#shown.values()) this.#updateFollowers(shown);
     });
     view.addLines((rows) => this.#lines(rows));
   }
@@ -57,12 +57,12 @@ export class FollowingView {
     for (let told: string | undefined; ;) {
       try {
         const download = await start();
-        if (told !== undefined) this.#news.knowProblem(await this.#peer.status(download.sha1), told);
+        if (told !== undefined) this.#reporter.knowProblem(await this.#peer.status(download.sha1), told);
         return download;
       } catch (error) {
         const { code = '', message, path } = error as Error & { code?: string; path?: string };
         if (!PASSING_PROBLEMS.has(code)) throw error;
-        if (message !== told) this.#news.tellProblem(path, { code, message });
+        if (message !== told) this.#reporter.tellProblem(path, { code, message });
         told = message;
         if (performance.now() >= endMs) throw timedOut(path ?? 'the download', timeoutMs, message);
         await untilAborted(sleep(RETRY_MS), signal);
@@ -76,19 +76,19 @@ export class FollowingView {
     if (!content.following || this.#shown.has(content.following.id)) return;
     const shown = { content, followers: [] };
     this.#shown.set(content.following.id, shown);
-    this.#hear(content);
-    this.#hearFollowers(shown);
+    this.#update(content);
+    this.#updateFollowers(shown);
   }
 
-  #hear(content: ContentStatus): void {
+  #update(content: ContentStatus): void {
     const shown = this.#shown.get(content.following?.id ?? '');
     if (!shown) return;
     shown.content = content;
     if (this.#peer.has(content.sha1)) this.#view.show(this.#peer.content(content.sha1));
-    this.#news.hear(content);
+    this.#reporter.update(content);
   }
 
-  #hearFollowers(shown: Shown): void {
+  #updateFollowers(shown: Shown): void {
     const { content } = shown;
     if (content.following?.role !== 'watch') return;
     const before = new Map(shown.followers.map((each) => [each.id, each]));

@@ -5,7 +5,7 @@ import type { ContentStatus, LeftOut, PeerControl } from '../../../sharing/base/
 import { firstPaths, groupLeftOut, isMissing } from '../../../sharing/items/share/left-out.ts';
 import { endsTheWait, hasFailed } from '../../../sharing/items/status/completion.ts';
 import { shownPath } from '../../terminal/output.ts';
-import { keptNews } from '../view/kept-lines.ts';
+import { keptReport } from '../view/kept-lines.ts';
 import { followerCount } from './follower-lines.ts';
 
 /** Returns undefined if the state of the content says more. */
@@ -24,7 +24,7 @@ export async function followingLines(peer: PeerControl, contents: readonly Conte
     const { role, version, problem, kept } = following;
     // `list` itself advises on a download that needs the user.
     if (problem && !(hasFailed(content) && endsTheWait(following))) lines.push(problem.message);
-    for (const file of kept) lines.push(keptNews(file).line);
+    for (const file of kept) lines.push(keptReport(file).line);
     lines.push(...busyLines(content), ...keptBackLines(content));
     if (role === 'watch') lines.push(followerCount(shownPath(pathOf(content)), await peer.followers(sha1), version));
   }

@@ -22,7 +22,7 @@ import { stillPaused } from '../running/still-paused.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { choicesOf, type GetOptions } from './get-choices.ts';
 import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellWaiting } from './get-lines.ts';
-import { UrlNews } from './url-reporter.ts';
+import { UrlReporter } from './url-reporter.ts';
 
 /** A peer nearby sends its list of files within this time. */
 const FILE_LIST_MS = 5_000;
@@ -51,10 +51,10 @@ export async function getInBackground(
     const { content, shortfall } = await arrivalOf(download, { signal, onProgress, timeoutMs: options.timeout });
     // That peer also remembers what it did for earlier commands.
     const earlier = before.find(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
-    const news = earlier ? since(earlier, content) : content;
-    tellMissing(news, view);
-    tellKept(news, view);
-    tellDone({ content: news, shortfall }, performance.now() - startedMs, options, view);
+    const unreported = earlier ? since(earlier, content) : content;
+    tellMissing(unreported, view);
+    tellKept(unreported, view);
+    tellDone({ content: unreported, shortfall }, performance.now() - startedMs, options, view);
     if (shortfall) throw shortfall;
   });
 }
@@ -80,7 +80,7 @@ export async function addInBackground(peer: ConnectedPeer, text: string, options
     return tellWaiting(line, text, options.output, view, id);
   }
   const { id, sha1, state, folder } = content;
-  new UrlNews(view).tell(content);
+  new UrlReporter(view).tell(content);
   if (state === 'seeding') tellMissing(content, view);
   if (options.update || options.previous || options.atomic) tellKept(content, view);
   if (state === 'seeding') await requireWhole(peer, { ...content, path: pathOf(content) }, options.files);
@@ -106,8 +106,8 @@ async function begin(
 ): Promise<ContentStatus> {
   const download = await handOver(peer, text, options, view);
   const isHash = /^(?:magnet:|[0-9a-f]{40}$)/i.test(text);
-  const patienceMs = isHash && !options.peer && !options.files ? UNKNOWN_SOURCE_MS : FILE_LIST_MS;
-  const isChecked = await hasBegun(download, patienceMs, Scope.root());
+  const maxWaitMs = isHash && !options.peer && !options.files ? UNKNOWN_SOURCE_MS : FILE_LIST_MS;
+  const isChecked = await hasBegun(download, maxWaitMs, Scope.root());
   const content = await peer.status(awaitedId(download, options.follow));
   if (!isChecked && options.files && !options.follow) {
     view.warn(`no peer has sent the list of files of ${content.name ?? content.sha1} yet, so --files is not checked`);

@@ -7,7 +7,7 @@ import type { Arrival } from '../../../sharing/items/status/incomplete-copy.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes, formatSaving, resultLines } from '../../terminal/table.ts';
 import { inTheWayLines } from '../view/in-the-way-lines.ts';
-import { keptNews } from '../view/kept-lines.ts';
+import { keptReport } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
 import { averageRate } from '../view/transfer-lines.ts';
@@ -76,7 +76,7 @@ export function tellStillSharing({ follow }: GetOptions, view: TransferView): vo
 }
 
 export function tellKept({ update }: ContentStatus, view: TransferView): void {
-  for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
+  for (const { line, event } of update?.kept.map(keptReport) ?? []) view.say([line], event);
 }
 
 /** Names what a download with all its bytes lacks. */

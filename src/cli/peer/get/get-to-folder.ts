@@ -24,7 +24,7 @@ import { withPeer } from '../with-peer.ts';
 import { choicesOf, type GetOptions, optionsForEach } from './get-choices.ts';
 import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellStillSharing, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
-import { serveWaiting, tellOthersHow, UrlNews } from './url-reporter.ts';
+import { serveWaiting, tellOthersHow, UrlReporter } from './url-reporter.ts';
 import { waitForTurn } from './wait-for-turn.ts';
 
 type GetRequest = LocalGetOptions & { readonly text: string };
@@ -147,7 +147,7 @@ async function getOne(
       })
     : <Result>(act: () => Result) => act();
   let request: GetRequest = { ...choicesOf(options), text, timeoutMs: options.timeout };
-  const news = new UrlNews(view);
+  const urlReporter = new UrlReporter(view);
   let arrival: Arrival | undefined;
   while (!arrival) {
     const start = () =>
@@ -158,7 +158,7 @@ async function getOne(
     for (const warning of download.warnings) view.warn(warning);
     if (versions) await versions.add(download.id);
     else if (!peer.isOnlyFile(download.sha1)) view.show(peer.content(download.sha1));
-    const onProgress = isWebUrl(text) ? news.update : undefined;
+    const onProgress = isWebUrl(text) ? urlReporter.update : undefined;
     try {
       arrival = await patiently(() => arrivalOf(download, { signal, onProgress, timeoutMs: options.timeout }));
     } catch (error) {

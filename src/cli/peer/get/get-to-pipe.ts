@@ -14,7 +14,7 @@ import type { PeerCommandOptions } from '../peer-options.ts';
 import { TEMPORARY_ADVICE, withPrivateFolder } from '../private-folder.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
-import { serveWaiting, tellOthersHow, UrlNews } from './url-reporter.ts';
+import { serveWaiting, tellOthersHow, UrlReporter } from './url-reporter.ts';
 import type { UrlOptions } from './url-options.ts';
 
 /** After a failure, the error has this long to appear before a write that nobody reads is abandoned. */
@@ -52,7 +52,7 @@ async function copy(peer: LocalPeer, text: string, choices: Choices, view: Trans
   const download = await peer.get(text, { ...choices, sequential: true, signal, givesUp: true, onWarning });
   for (const warning of download.warnings) view.warn(warning);
   if ((await peer.status(download.sha1)).web) {
-    const onProgress = new UrlNews(view).update;
+    const onProgress = new UrlReporter(view).update;
     const file = await download.completed({ signal, onProgress, timeoutMs: choices.timeoutMs });
     const output = standardOutput();
     for await (const bytes of createReadStream(file.path)) await untilAborted(write(output, bytes), signal);
@@ -81,11 +81,11 @@ async function copy(peer: LocalPeer, text: string, choices: Choices, view: Trans
 /** Resolves once the files of the content are known and can be read. */
 function hasBegun(peer: LocalPeer, content: LocalContent): Promise<void> {
   return new Promise((resolve) => {
-    const look = () => {
+    const check = () => {
       if (['downloading', 'seeding'].includes(content.status.state)) resolve();
     };
-    peer.on(look);
-    look();
+    peer.on(check);
+    check();
   });
 }
 

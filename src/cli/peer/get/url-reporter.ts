@@ -6,8 +6,8 @@ import { formatCommand } from '../../terminal/format-command.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import type { UrlOptions } from './url-options.ts';
 
-/** Shows the statuses of one download, and says each piece of news once. */
-export class UrlNews {
+/** Shows the statuses of one download, and prints each note and each fetching machine once. */
+export class UrlReporter {
   readonly #view: TransferView;
   readonly #fetchers = new Set<string>();
   #notes = 0;

@@ -24,7 +24,7 @@ import { describePeer } from './peer-description.ts';
 /** The output of a peer that was started in the background, in its own folder. */
 const LOG_FILE = 'peer.log';
 const LOG_FLAG = '--log-level';
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** How long another process may hold the peer's folder without answering: it may be starting, or stopping. */
 const IN_USE_MS = 30_000;
 const IN_USE_PAUSE_MS = 1_000;
@@ -196,8 +196,8 @@ async function launch({ args, data, view, signal }: Launching): Promise<Launched
     });
     child.unref();
     await once(child, 'spawn');
-    for (let waitedMs = 0; waitedMs < LONGEST_START_MS; waitedMs += LOOK_MS) {
-      await sleep(LOOK_MS);
+    for (let waitedMs = 0; waitedMs < LONGEST_START_MS; waitedMs += POLL_MS) {
+      await sleep(POLL_MS);
       if (signal?.aborted) {
         await renamePatiently(attempt, log);
         throw new CommandError('INTERRUPTED', `interrupted while your peer (process ${child.pid}) was starting`);

@@ -8,17 +8,17 @@ import { holdsPeerFolder, isPeerFolderInUse } from '../../../sharing/base/data-f
 import { CommandError } from '../../command-error.ts';
 
 /** How long a peer may take to start, or to end. */
-const PATIENCE_MS = 30_000;
-const LOOK_MS = 50;
+const TIMEOUT_MS = 30_000;
+const POLL_MS = 50;
 
 /**
  * Returns the note of the peer that runs with a data folder, once it is certain that the note names its process;
  * undefined if none runs.
  * @throws {CommandError} IN_USE if something else has the folder
  */
-export async function peerToEnd(data: string | undefined, patienceMs = PATIENCE_MS): Promise<PeerNote | undefined> {
+export async function peerToEnd(data: string | undefined, timeoutMs = TIMEOUT_MS): Promise<PeerNote | undefined> {
   // A peer has no note while it starts or ends.
-  for (const endMs = performance.now() + patienceMs; isPeerFolderInUse(data); await sleep(LOOK_MS)) {
+  for (const endMs = performance.now() + timeoutMs; isPeerFolderInUse(data); await sleep(POLL_MS)) {
     const note = await readNote(lastingFolder(data));
     // The note may be that of a killed peer, or of one in a container, which has process ids of its own.
     if (note && (holdsPeerFolder(note.pid, data) ?? (await answers(note, data)))) return note;
@@ -30,7 +30,7 @@ export async function peerToEnd(data: string | undefined, patienceMs = PATIENCE_
 }
 
 /** Asks a peer to end, as Ctrl-C does, and waits until its process is gone. @throws {CommandError} NOT_STOPPED */
-export async function endPeer(note: PeerNote, patienceMs = PATIENCE_MS, platform = process.platform): Promise<void> {
+export async function endPeer(note: PeerNote, timeoutMs = TIMEOUT_MS, platform = process.platform): Promise<void> {
   const { pid } = note;
   const force = platform === 'win32' ? `taskkill /f /pid ${pid}` : `kill -9 ${pid}`;
   if (platform === 'win32') await requestStop(note, force);
@@ -39,9 +39,9 @@ export async function endPeer(note: PeerNote, patienceMs = PATIENCE_MS, platform
     // After Ctrl-Z, a process handles no signal until it continues.
     signal(pid, 'SIGCONT');
   }
-  for (const endMs = performance.now() + patienceMs; isAlive(pid); await sleep(LOOK_MS)) {
+  for (const endMs = performance.now() + timeoutMs; isAlive(pid); await sleep(POLL_MS)) {
     if (performance.now() < endMs) continue;
-    const problem = `your peer (process ${pid}) has not ended after ${patienceMs / 1_000} seconds`;
+    const problem = `your peer (process ${pid}) has not ended after ${timeoutMs / 1_000} seconds`;
     throw new CommandError('NOT_STOPPED', `${problem}; it may be waiting for a disk. \`${force}\` forces it`);
   }
 }

@@ -16,10 +16,10 @@ import { handInLines } from '../classroom/hand-in-lines.ts';
 import { busyLines, followingLines, followingState } from '../follow/listed-following.ts';
 import { deliveryCount, deliveryLines, deliveryState } from '../send/delivery-lines.ts';
 import { shortSha1 } from '../short-sha1.ts';
-import { keptNews } from '../view/kept-lines.ts';
+import { keptReport } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { stallLine } from '../view/stall-reporter.ts';
-import { takenNews } from '../view/taken-lines.ts';
+import { takenReport } from '../view/taken-lines.ts';
 import { stateWord } from '../view/transfer-lines.ts';
 import { dataOfPeer } from './peer-data.ts';
 import { stillPaused } from './still-paused.ts';
@@ -104,9 +104,9 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
     ...all.flatMap(changedCopyLines),
     ...all.filter(wantsNothing).map((content) => `${nameOf(content)}: none of its data is chosen; check --files`),
     ...contents.flatMap(({ update, kept = [] }) =>
-      [...kept, ...(update?.kept ?? [])].map((file) => keptNews(file).line),
+      [...kept, ...(update?.kept ?? [])].map((file) => keptReport(file).line),
     ),
-    ...contents.flatMap((content) => (isGone(content) ? [] : (takenNews(content)?.line ?? []))),
+    ...contents.flatMap((content) => (isGone(content) ? [] : (takenReport(content)?.line ?? []))),
     ...contents.filter(isStopped).map((content) => stillPaused(content).message),
     ...contents.flatMap(({ trackerError }) => trackerError ?? []),
   ]);

@@ -16,7 +16,7 @@ import { endPeer, peerToEnd } from './end-peer.ts';
 import { dataOfPeer } from './peer-data.ts';
 
 /** A peer that hangs must still be ended. */
-const PATIENCE_MS = 2_000;
+const ANSWER_TIMEOUT_MS = 2_000;
 
 export function stopCommand() {
   return new Command('stop')
@@ -77,7 +77,7 @@ export function stopCommand() {
 
 async function undeliveredOf(data: string | undefined): Promise<ContentStatus[]> {
   try {
-    const peer = (await findPeer(data, PATIENCE_MS))?.peer;
+    const peer = (await findPeer(data, ANSWER_TIMEOUT_MS))?.peer;
     return ((await peer?.list().finally(() => peer.close())) ?? []).filter(isUndelivered);
   } catch (error) {
     const why = codeOf(error) === 'OTHER_RELEASE' ? 'your peer runs another release' : (error as Error).message;

@@ -7,9 +7,9 @@ import { CommandError } from '../../command-error.ts';
 import { printError, printLine } from '../../terminal/output.ts';
 import { incomingLine } from './offer-lines.ts';
 
-const LOOK_MS = 100;
-/** The offer follows the confirmation within this many looks. */
-const LAST_LOOKS = 20;
+const POLL_MS = 100;
+/** The offer follows the confirmation within this many polls. */
+const MAX_OFFER_POLLS = 20;
 
 /** With `--json` they go to stderr, because programs take each line of stdout for an offer. @returns whether there are any */
 export async function printIncomingCodes(peer: ConnectedPeer, json: boolean): Promise<boolean> {
@@ -31,10 +31,10 @@ export async function awaitOfferOf(peer: ConnectedPeer, text: string): Promise<v
   if (!sender) return;
   const name = shownName(sender.name);
   printError(`Code ${sender.code}: waiting until the user of ${name} confirms it`);
-  while (await incoming()) await sleep(LOOK_MS);
-  for (let look = 0; look < LAST_LOOKS; look++) {
+  while (await incoming()) await sleep(POLL_MS);
+  for (let poll = 0; poll < MAX_OFFER_POLLS; poll++) {
     if ((await peer.offers()).some(isTyped)) return;
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
   }
   throw new CommandError(
     'NOT_CONFIRMED',

@@ -15,7 +15,7 @@ import { nothingIsShared } from '../nothing-is-shared.ts';
 import { keyHints, sendingKey } from '../sending-key.ts';
 import { pauseEarlierOffers } from '../share/earlier-offers.ts';
 import { choicesFor } from '../share/included-paths.ts';
-import { lookFirst } from '../share/preflight.ts';
+import { preflight } from '../share/preflight.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { refuseTimeout } from '../timeout-option.ts';
 import { CodeQuestions } from './code-questions.ts';
@@ -37,7 +37,7 @@ export async function sendPaths(
   const resolved = [...new Set(paths.map((path) => resolve(path)))];
   if (options.update) refuseSameNames(resolved, command);
   if (options.background && !key && !options.dryRun) await requirePeerWithKey(options);
-  await lookFirst(resolved, options, command, key);
+  await preflight(resolved, options, command, key);
   if (options.dryRun) return;
   await withSourcePeer(options, command, key, (source) => sendAll(resolved, source, options, key !== null));
 }

@@ -214,9 +214,9 @@ export class SendToMachines {
       const isLate = waitedMs >= MISSED_MS;
       for (const machine of path.machines) {
         if (isRemembered(machine) && !isLate && !this.#scope.isClosed) continue;
-        const news = this.#json ? JSON.stringify(machine) : `${machine.state} ${machine.reason} ${machine.code}`;
-        if (sent.told.get(machine.id) !== news) this.#tell(path.content, machine);
-        sent.told.set(machine.id, news);
+        const summary = this.#json ? JSON.stringify(machine) : `${machine.state} ${machine.reason} ${machine.code}`;
+        if (sent.told.get(machine.id) !== summary) this.#tell(path.content, machine);
+        sent.told.set(machine.id, summary);
         if (isLate || (waitedMs >= EXPLAINED_MS && machine.reason !== null)) this.#tellIfMissed(machine);
       }
       if (waitedMs >= STALLED_MS && !this.#scope.isClosed) this.#explainWait(path);
@@ -330,7 +330,7 @@ export function interrupted(): CommandError {
   );
 }
 
-/** A late answer can show that the silence of a machine is the user's mistake. That is news, even after a warning. */
+/** A late answer can show that the silence of a machine is the user's mistake. That is reported even after a warning. */
 function missOf({ id, mistake }: MachineStatus): string {
   return `${id} ${mistake}`;
 }

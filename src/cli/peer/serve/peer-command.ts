@@ -42,7 +42,7 @@ import { secretPaths } from '../secret-paths.ts';
 import { keyHints, keyOverruledBy, sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
-import { PeerNews } from './peer-reporter.ts';
+import { PeerReporter } from './peer-reporter.ts';
 import { remotePagesOf } from './remote-pages.ts';
 
 const otherProcess = () => import('./other-process.ts');
@@ -159,18 +159,18 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
   const { otherFolders, remote, takesAnyPort, settingsWith, logger, signalled } = serving;
   const { apiPort, shareFolder, allowHost: allowHosts, label: labels = [], json = false } = options;
   const data = lastingFolder(options.data);
-  const news = new PeerNews(json);
+  const reporter = new PeerReporter(json);
   for (const content of peer.contents) {
-    news.following.know(content);
-    news.wasTaken(content);
+    reporter.following.know(content);
+    reporter.wasTaken(content);
   }
   peer.on((event) => {
-    if (event.type === 'following') news.following.hear(event.content);
-    news.stalls.hear(event);
-    if (event.type === 'taken') news.wasTaken(event.content);
+    if (event.type === 'following') reporter.following.update(event.content);
+    reporter.stalls.onEvent(event);
+    if (event.type === 'taken') reporter.wasTaken(event.content);
     if (event.type !== 'done') return;
     warnOfRenamed(peer, event.content.sha1, logger, json);
-    news.hasArrived(event.content);
+    reporter.hasArrived(event.content);
   });
   const service = await peer.serve({
     otherFolders,
@@ -181,8 +181,8 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
     machine: { name: hostname(), labels },
     optionsFolder: optionsFolder(options.data),
     keyOverruledBy: keyOverruledBy(options),
-    onOffer: (offer) => news.offerWaits(offer),
-    onCode: (incoming) => news.codeWaits(incoming),
+    onOffer: (offer) => reporter.offerWaits(offer),
+    onCode: (incoming) => reporter.codeWaits(incoming),
   });
   const { downloads, uploads } = service.status;
   const token = newToken();
@@ -253,7 +253,7 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
       for (const line of keyHints()) printLine(line);
       printLine('Press Ctrl-C to stop.');
     }
-    news.begin(url);
+    reporter.begin(url);
     report({ READY: '1', STATUS: `Pages: http://${api.host}:${api.port}/` });
     await Promise.race([signalled, asked.promise]);
   } finally {

@@ -4,24 +4,24 @@ import type { IncomingCode, UndecidedOffer } from '../../../sharing/items/servic
 import { isIncomplete } from '../../../sharing/items/share/left-out.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
-import { FollowingNews } from '../follow/following-reporter.ts';
+import { FollowingReporter } from '../follow/following-reporter.ts';
 import { incomingLine, offerLine, replacedFiles } from '../send/offer-lines.ts';
-import { keptNews } from '../view/kept-lines.ts';
+import { keptReport } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
-import { StallNews } from '../view/stall-reporter.ts';
-import { takenNews } from '../view/taken-lines.ts';
+import { StallReporter } from '../view/stall-reporter.ts';
+import { takenReport } from '../view/taken-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 
 /** Prints what the user of `swarmkeeper peer` must know without opening its pages. Nothing appears before `begin`. */
-export class PeerNews {
+export class PeerReporter {
   readonly #output: Pick<TransferView, 'say' | 'hint' | 'warn'> = {
     say: (lines, json) => this.#later(() => (this.#json ? [printJson(json)] : lines.map((line) => printLine(line)))),
     hint: () => {},
     warn: (message) => this.#later(() => printError(`swarmkeeper: ${message}`)),
   };
-  readonly following = new FollowingNews(this.#output);
-  readonly stalls = new StallNews(this.#output);
+  readonly following = new FollowingReporter(this.#output);
+  readonly stalls = new StallReporter(this.#output);
   readonly #json: boolean;
   readonly #url = Promise.withResolvers<string>();
 
@@ -43,15 +43,15 @@ export class PeerNews {
   }
 
   wasTaken(content: ContentStatus): void {
-    const news = content.taken?.isNew && takenNews(content);
-    if (news) this.#print(() => `${news.line}.`, news.event);
+    const report = content.taken?.isNew && takenReport(content);
+    if (report) this.#print(() => `${report.line}.`, report.event);
   }
 
   hasArrived(content: ContentStatus): void {
     if (content.following) return;
     const { id, sha1, name, bytesDone: bytes, isManifestMissing, notCopied, lacks } = content;
     const path = pathOf(content);
-    for (const { line, event } of content.update?.kept.map(keptNews) ?? []) this.#print(() => line, event);
+    for (const { line, event } of content.update?.kept.map(keptReport) ?? []) this.#print(() => line, event);
     const replaced = content.update?.replaced;
     if (replaced) {
       const line = `${replacedFiles(replaced.files)} of ${path} ${replaced.files === 1 ? 'is' : 'are'} kept in ${replaced.folder}`;

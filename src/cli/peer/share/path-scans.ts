@@ -1,4 +1,4 @@
-// Lets `share` and `send` look at their paths before they have a peer.
+// Lets `share` and `send` scan their paths before they have a peer.
 
 import { basename } from 'node:path';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';

@@ -10,11 +10,11 @@ import { PathScans, type SourceOptions } from './path-scans.ts';
 import { hintAtSeeding } from './torrent-hint.ts';
 
 /**
- * What `share` and `send` do before they have a peer: they check --include and --exclude, and with --dry-run print the preview.
+ * Checks --include and --exclude before `share` or `send` opens a peer. With --dry-run, it also prints the preview.
  * @param paths absolute
  * @throws as `printPreviews`
  */
-export async function lookFirst(
+export async function preflight(
   paths: readonly string[],
   options: SourceOptions,
   command: CommandUnknownOpts,

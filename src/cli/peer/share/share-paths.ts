@@ -37,7 +37,7 @@ import { saveStandardInput } from '../standard-input.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { pauseEarlierOffers } from './earlier-offers.ts';
 import { choicesFor } from './included-paths.ts';
-import { lookFirst } from './preflight.ts';
+import { preflight } from './preflight.ts';
 import type { ShareOptions } from './share-options.ts';
 import { checkCluster, TrackerCheck } from './tracker-check.ts';
 
@@ -72,7 +72,7 @@ async function run(
   const resolved = [...new Set(paths.map((path) => (path === PIPE ? piped! : resolve(path))))];
   if (options.update) refuseSameNames(resolved, command);
   if (options.torrents !== undefined) checkTorrentsFolder(resolve(options.torrents));
-  await lookFirst(
+  await preflight(
     resolved.filter((path) => path !== piped),
     options,
     command,

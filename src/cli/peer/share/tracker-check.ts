@@ -8,7 +8,7 @@ import type { TransferView } from '../view/transfer-view.ts';
 import type { ShareOptions } from './share-options.ts';
 
 /** A tracker that has not answered by then is reported. The peer keeps asking it. */
-const PATIENCE_MS = 5_000;
+const ANSWER_TIMEOUT_MS = 5_000;
 const FIRST_POLL_MS = 20;
 
 interface Checked {
@@ -48,7 +48,7 @@ export class TrackerCheck {
   /** Waits a few seconds at most for the first answers, and warns of each tracker that does not work. */
   async first(): Promise<void> {
     const { view, options } = this.#checked;
-    const deadlineMs = performance.now() + PATIENCE_MS;
+    const deadlineMs = performance.now() + ANSWER_TIMEOUT_MS;
     let all = await this.#trackers();
     for (let ms = FIRST_POLL_MS; !areSettled(all.filter(isOfTorrent)) && performance.now() < deadlineMs; ms *= 2) {
       if (!(await this.#pause(Math.min(ms, deadlineMs - performance.now())))) return;
@@ -57,7 +57,7 @@ export class TrackerCheck {
     for (const { url, state, message } of all.filter(isOfTorrent)) {
       if ((state !== 'failed' && state !== 'asking') || this.#failing.has(url)) continue;
       this.#failing.add(url);
-      const why = message ?? `the tracker has not answered within ${PATIENCE_MS / 1_000} seconds`;
+      const why = message ?? `the tracker has not answered within ${ANSWER_TIMEOUT_MS / 1_000} seconds`;
       view.say([], { event: 'announce-failed', url, message: why });
       view.warn(`cannot announce to ${url}: ${why}`);
     }
@@ -66,7 +66,7 @@ export class TrackerCheck {
 
   /** Says when a tracker works after all. Returns once all do, or the check is ended. */
   async untilAllWork(): Promise<void> {
-    while (this.#failing.size > 0 && (await this.#pause(PATIENCE_MS))) {
+    while (this.#failing.size > 0 && (await this.#pause(ANSWER_TIMEOUT_MS))) {
       const byUrl = Map.groupBy((await this.#trackers()).filter(isOfTorrent), ({ url }) => url);
       for (const url of this.#failing) {
         if (!byUrl.get(url)?.every(isWorking)) continue;

@@ -3,7 +3,7 @@ import type { KeptFile } from '../../../sharing/base/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 
 /** Says where an update has put a file of the user: as a line, and as an event for programs. */
-export function keptNews(kept: KeptFile): { readonly line: string; readonly event: object } {
+export function keptReport(kept: KeptFile): { readonly line: string; readonly event: object } {
   const [path, keptAs] = [shownPath(kept.path), shownPath(kept.keptAs)];
   // With `--atomic`, all files of the user move to another folder.
   const isInTheWay = dirname(kept.path) === dirname(kept.keptAs);

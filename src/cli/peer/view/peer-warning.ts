@@ -12,7 +12,10 @@ export interface PeerWarning {
   readonly json: { readonly event: string } & Record<string, unknown>;
 }
 
-/** Returns how every command that runs a peer reports a tracker's warning or news about clusters and the network; undefined for other events. */
+/**
+ * Returns how every command that runs a peer reports a tracker's warning, or a change of the cluster or the network.
+ * Returns undefined for other events.
+ */
 export function warningOf(event: PeerNotice): PeerWarning | undefined {
   if (event.type === 'tracker warning') {
     const { sha1, name = sha1, message } = event;

@@ -19,8 +19,8 @@ export function stallLine(content: ContentStatus, { message }: Stall, isOfComman
   return `${name ?? sha1} is waiting: ${message}${isAway(content) ? `. To allow this network, ${remedy}` : ''}`;
 }
 
-/** Says why downloads make no progress. Programs hear each change of the code; people hear each code once. */
-export class StallNews {
+/** Says why downloads make no progress. Each change of the code is a JSON event, but each code warns only once. */
+export class StallReporter {
   readonly #output: Output;
   readonly #isOfCommand: boolean;
   /** By sha1, for downloads that are under way, and for what waits for its network. */
@@ -32,7 +32,7 @@ export class StallNews {
     this.#output = output;
   }
 
-  hear(event: PeerEvent): void {
+  onEvent(event: PeerEvent): void {
     if (event.type === 'stall' || event.type === 'state') this.update(event.content);
     if (event.type === 'removed') this.#reported.delete(event.sha1);
   }

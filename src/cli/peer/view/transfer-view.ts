@@ -11,8 +11,8 @@ import { LiveView } from '../../terminal/live-view.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../../terminal/output.ts';
 import { DEFAULT_COLUMNS } from '../../terminal/table.ts';
 import { renamedLines, warningOf } from './peer-warning.ts';
-import { StallNews } from './stall-reporter.ts';
-import { takenNews } from './taken-lines.ts';
+import { StallReporter } from './stall-reporter.ts';
+import { takenReport } from './taken-lines.ts';
 import { averageRate, type Transfer, transferLines } from './transfer-lines.ts';
 
 const DRAW_MS = 500;
@@ -33,7 +33,7 @@ export interface HashingRow {
 }
 
 export class TransferView {
-  readonly stalls = new StallNews(this, true);
+  readonly stalls = new StallReporter(this, true);
   readonly #json: boolean;
   readonly #to: NodeJS.WriteStream;
   readonly #terminal: ReturnType<typeof watchedTerminal>;
@@ -68,10 +68,10 @@ export class TransferView {
   /** Reports outages and warnings of trackers, and changes of the cluster and of the network. */
   follow(peer: LocalPeer): void {
     peer.on((event) => {
-      this.stalls.hear(event);
+      this.stalls.onEvent(event);
       if (event.type === 'state' && hasFailed(event.content)) this.#tellUnshared(event.content);
-      const news = event.type === 'taken' && takenNews(event.content);
-      if (news) this.say([news.line], news.event);
+      const report = event.type === 'taken' && takenReport(event.content);
+      if (report) this.say([report.line], report.event);
     });
     peer.onNotice((event) => {
       const warning = warningOf(event);
@@ -141,9 +141,9 @@ export class TransferView {
         this.#tellRefusal(content.status, notice.message);
       }
       if (notice.type !== 'fault') return;
-      const news = `${notice.peer} ${notice.isBanned}`;
-      if (faults.has(news) || faults.size >= MAX_FAULTS_TOLD) return;
-      faults.add(news);
+      const faultKey = `${notice.peer} ${notice.isBanned}`;
+      if (faults.has(faultKey) || faults.size >= MAX_FAULTS_TOLD) return;
+      faults.add(faultKey);
       this.#tellFault(content.status, notice);
     });
   }

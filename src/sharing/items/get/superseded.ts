@@ -9,7 +9,7 @@ import { codeOf } from '../../../runtime/coded-error.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { PeerError } from '../../base/peer-error.ts';
 
-const LOOK_MS = 3_000;
+const POLL_MS = 3_000;
 /** A download may be idle for weeks. The time between two looks grows to this. */
 const LONGEST_LOOK_MS = 60_000;
 /** Anybody can share something under a name. That ends a download only after its own peers have had time to return. */
@@ -51,7 +51,7 @@ export async function whenSuperseded(download: NamedDownload, signal: AbortSigna
   const { scope, content, found, find, isFollowed, received } = download;
   for (let idleMs = 0; ;) {
     const before = received();
-    const waitMs = Math.min(LONGEST_LOOK_MS, Math.max(LOOK_MS, idleMs / 10));
+    const waitMs = Math.min(LONGEST_LOOK_MS, Math.max(POLL_MS, idleMs / 10));
     await scope.sleep(waitMs, signal);
     if (isFollowed() && content.version) continue;
     const isWaiting = content.state === 'metadata' || content.state === 'downloading';

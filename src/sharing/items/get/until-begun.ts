@@ -5,7 +5,7 @@ import { isUncountedWork } from '../../base/progress-timeout.ts';
 import { UrlProgress } from '../../urls/url-progress.ts';
 import type { LocalGetOptions } from './start-download.ts';
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 /** What the first requests for a URL need. */
 export interface Asking {
@@ -30,7 +30,7 @@ export async function untilBegun<Result>(
   const progress = new UrlProgress(scope.clock);
   const late = new AbortController();
   if (timeoutMs !== undefined) {
-    scope.every(LOOK_MS, () => {
+    scope.every(POLL_MS, () => {
       const stall = progress.stallAfter(timeoutMs);
       if (stall && !isUncountedWork(stall)) late.abort(timedOut(shown, timeoutMs, stall.message));
     });

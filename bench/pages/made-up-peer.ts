@@ -8,7 +8,7 @@ import {
   type ConnectedPeerView,
   type ContentChanges,
   type ContentSnapshot,
-  LOOK_MS,
+  PUSH_MS,
   MAX_SAMPLES,
   type PeerChanges,
   type PeerContentView,
@@ -38,7 +38,7 @@ const PEERS = 60;
 const PIECES_EACH = 500;
 
 /**
- * Serves the pages of a peer with events of invented downloads, which all advance every LOOK_MS. So the benchmark measures the
+ * Serves the pages of a peer with events of invented downloads, which all advance every PUSH_MS. So the benchmark measures the
  * page and not the peer.
  */
 export async function madeUpPeer({ downloads, pieces: pieceCount }: MadeUpPeerOptions): Promise<MadeUpPeer> {
@@ -76,7 +76,7 @@ export async function madeUpPeer({ downloads, pieces: pieceCount }: MadeUpPeerOp
     turn++;
     for (const [i, content] of contents.entries()) contents[i] = movedOn(content);
     const changes: PeerChanges = { contents };
-    if ((turn * LOOK_MS) % 1_000 === 0) {
+    if ((turn * PUSH_MS) % 1_000 === 0) {
       changes.transfer = { at: Date.now(), samples: [[4e8, 1e8]], downloaded: turn * 4e7, uploaded: turn * 1e7 };
     }
     tell(listeners, changes);
@@ -87,7 +87,7 @@ export async function madeUpPeer({ downloads, pieces: pieceCount }: MadeUpPeerOp
     const inside: ContentChanges = { runs: changedRuns(before, map) };
     if (turn % 5 === 0) inside.peers = connected();
     tell(insideListeners, inside);
-  }, LOOK_MS);
+  }, PUSH_MS);
   const { port } = app.server.address() as AddressInfo;
   return {
     url: `http://127.0.0.1:${port}`,

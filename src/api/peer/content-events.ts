@@ -1,6 +1,6 @@
 import type { LocalContent } from '../../sharing/items/local-content.ts';
 import type { EventStream } from './event-stream.ts';
-import { type ContentChanges, type ContentSnapshot, LOOK_MS } from './peer-schemas.ts';
+import { type ContentChanges, type ContentSnapshot, PUSH_MS } from './peer-schemas.ts';
 import { base64, changedRuns } from './piece-map.ts';
 
 /** Minimum time between updates of the peer list; people cannot read faster. */
@@ -8,20 +8,20 @@ const PEERS_MS = 500;
 
 /** Streams the pieces and peers of a content to one client, until the client disconnects or the content is removed. */
 export function tellContent(content: LocalContent, stream: EventStream): void {
-  const teller = new ContentTeller(content, stream);
+  const pusher = new ContentPusher(content, stream);
   const timer = setInterval(() => {
     if (!content.isRemoved) {
-      teller.look();
+      pusher.push();
     } else {
       stream.send('removed', '{}');
       stream.end();
     }
-  }, LOOK_MS);
+  }, PUSH_MS);
   stream.onClose(() => clearInterval(timer));
-  teller.look();
+  pusher.push();
 }
 
-class ContentTeller {
+class ContentPusher {
   readonly #content: LocalContent;
   readonly #stream: EventStream;
   /** Whether the pieces were known at the last snapshot. */
@@ -36,14 +36,14 @@ class ContentTeller {
     this.#stream = stream;
   }
 
-  look(): void {
+  push(): void {
     if (!this.#stream.isReady) return;
     const hasPieces = this.#content.layout !== undefined;
-    if (this.#peers === undefined || hasPieces !== this.#hasPieces) this.#tellAll();
-    else this.#tellChanges();
+    if (this.#peers === undefined || hasPieces !== this.#hasPieces) this.#sendSnapshot();
+    else this.#sendChanges();
   }
 
-  #tellChanges(): void {
+  #sendChanges(): void {
     const changes: ContentChanges = {};
     if (this.#hasPieces) {
       this.#content.mapPieces(this.#next);
@@ -62,7 +62,7 @@ class ContentTeller {
     else this.#stream.stayAlive();
   }
 
-  #tellAll(): void {
+  #sendSnapshot(): void {
     const { layout } = this.#content;
     const pieceCount = layout?.pieceCount ?? 0;
     this.#hasPieces = layout !== undefined;

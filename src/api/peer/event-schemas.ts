@@ -3,9 +3,9 @@
 // | stream                          | event      | data            | when                                                 |
 // |---------------------------------|------------|-----------------|------------------------------------------------------|
 // | `/api/v1/events`                | `snapshot` | PeerSnapshot    | first, and again after a client fell behind          |
-// |                                 | `changes`  | PeerChanges     | at most every LOOK_MS                                |
+// |                                 | `changes`  | PeerChanges     | at most every PUSH_MS                                |
 // | `/api/v1/contents/SHA1/events`  | `snapshot` | ContentSnapshot | first, and again when the pieces become known        |
-// |                                 | `changes`  | ContentChanges  | at most every LOOK_MS                                |
+// |                                 | `changes`  | ContentChanges  | at most every PUSH_MS                                |
 // |                                 | `removed`  | {}              | last, when the content was removed from this peer    |
 
 import { z } from 'zod';
@@ -15,7 +15,7 @@ import { OfferSchema, ShareSchema } from './share-schemas.ts';
 import { PeerStatusSchema, TransferSchema } from './status-schemas.ts';
 
 /** Minimum time between two `changes` events. */
-export const LOOK_MS = 100;
+export const PUSH_MS = 100;
 
 const machinesChanged = z.literal(true).optional().meta({
   description: 'The machines nearby, or the machines or followers of a content, may have changed. Each snapshot has it',

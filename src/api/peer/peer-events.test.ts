@@ -4,17 +4,17 @@ import { Emitter } from '../../runtime/emitter.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import type { EventStream } from './event-stream.ts';
 import { type PeerEventSources, PeerEvents } from './peer-events.ts';
-import { LOOK_MS, type PeerStatus } from './peer-schemas.ts';
+import { PUSH_MS, type PeerStatus } from './peer-schemas.ts';
 
 /** A client that records events, and reads them only when the test says so. */
 class Listener {
-  readonly heard: [event: string, data: unknown][] = [];
+  readonly received: [event: string, data: unknown][] = [];
   isReady = true;
   stayedAlive = 0;
   readonly #closing: (() => void)[] = [];
 
   send(event: string, json: string): void {
-    this.heard.push([event, JSON.parse(json)]);
+    this.received.push([event, JSON.parse(json)]);
   }
 
   stayAlive(): void {
@@ -47,20 +47,20 @@ function staged(t: TestContext) {
     status: () => status,
   };
   const events = new PeerEvents(sources as unknown as PeerEventSources, clock);
-  return { events, shares, machineChanges: sources.machineChanges, look: () => clock.tick(LOOK_MS) };
+  return { events, shares, machineChanges: sources.machineChanges, tick: () => clock.tick(PUSH_MS) };
 }
 
 test('sends all changes in one message, and nothing without changes', (t) => {
-  const { events, shares, look } = staged(t);
+  const { events, shares, tick } = staged(t);
   const listener = new Listener();
   events.listen(listener.stream);
   shares.push({ id: 1, state: 'hashing' }, { id: 2, state: 'hashing' });
-  look();
-  look();
+  tick();
+  tick();
   shares[0] = { id: 1, state: 'done' };
   shares.pop();
-  look();
-  assert.deepEqual(listener.heard.slice(1), [
+  tick();
+  assert.deepEqual(listener.received.slice(1), [
     [
       'changes',
       {
@@ -76,57 +76,57 @@ test('sends all changes in one message, and nothing without changes', (t) => {
 });
 
 test('sends a new snapshot to a client that fell behind, without delaying others', (t) => {
-  const { events, shares, look } = staged(t);
+  const { events, shares, tick } = staged(t);
   const slow = new Listener();
   const quick = new Listener();
   for (const each of [slow, quick]) events.listen(each.stream);
   slow.isReady = false;
   for (let id = 1; id <= 5; id++) {
     shares.push({ id, state: 'hashing' });
-    look();
+    tick();
   }
-  assert.deepEqual([slow.heard.length, quick.heard.length], [1, 6]);
+  assert.deepEqual([slow.received.length, quick.received.length], [1, 6]);
   slow.isReady = true;
-  look();
-  const [event, data] = slow.heard.at(-1)!;
+  tick();
+  const [event, data] = slow.received.at(-1)!;
   assert.deepEqual([event, (data as { shares: object[] }).shares.length], ['snapshot', 5]);
-  look();
-  assert.equal(slow.heard.length, 2);
+  tick();
+  assert.equal(slow.received.length, 2);
 });
 
 test('sends no new snapshot to a slow client that missed nothing', (t) => {
-  const { events, look } = staged(t);
+  const { events, tick } = staged(t);
   const listener = new Listener();
   events.listen(listener.stream);
   listener.isReady = false;
-  look();
+  tick();
   listener.isReady = true;
-  look();
-  assert.equal(listener.heard.length, 1);
+  tick();
+  assert.equal(listener.received.length, 1);
 });
 
 test('starts new clients with a snapshot, and sends nothing to those that left', (t) => {
-  const { events, shares, look } = staged(t);
+  const { events, shares, tick } = staged(t);
   const first = new Listener();
   const second = new Listener();
   events.listen(first.stream);
   shares.push({ id: 1, state: 'hashing' });
   events.listen(second.stream);
-  assert.deepEqual(first.heard.at(-1)![0], 'changes');
-  assert.deepEqual((second.heard[0][1] as { shares: object[] }).shares, [{ id: 1, state: 'hashing' }]);
+  assert.deepEqual(first.received.at(-1)![0], 'changes');
+  assert.deepEqual((second.received[0][1] as { shares: object[] }).shares, [{ id: 1, state: 'hashing' }]);
   first.close();
   shares.push({ id: 2, state: 'hashing' });
-  look();
-  assert.deepEqual([first.heard.length, second.heard.length], [2, 2]);
+  tick();
+  assert.deepEqual([first.received.length, second.received.length], [2, 2]);
 });
 
 test('says once that machines have changed, however many have', (t) => {
-  const { events, machineChanges, look } = staged(t);
+  const { events, machineChanges, tick } = staged(t);
   const listener = new Listener();
   events.listen(listener.stream);
   machineChanges.emit();
   machineChanges.emit();
-  look();
-  look();
-  assert.deepEqual(listener.heard.slice(1), [['changes', { machinesChanged: true }]]);
+  tick();
+  tick();
+  assert.deepEqual(listener.received.slice(1), [['changes', { machinesChanged: true }]]);
 });

@@ -9,7 +9,7 @@ import type { LocalPeer, StatusWatch } from '../../sharing/items/local-peer.ts';
 import type { Shares } from '../../sharing/items/service/shares.ts';
 import type { TransferHistory } from '../../sharing/items/service/transfer-history.ts';
 import type { EventStream } from './event-stream.ts';
-import { LOOK_MS, type OfferView, type PeerStatus } from './peer-schemas.ts';
+import { PUSH_MS, type OfferView, type PeerStatus } from './peer-schemas.ts';
 
 /** The state that was last sent, as JSON. */
 interface Told {
@@ -52,7 +52,7 @@ export class PeerEvents {
     if (!this.#watch) {
       const { peer } = this.#sources;
       this.#scope = Scope.root({ clock: this.#clock });
-      this.#scope.every(LOOK_MS, () => this.#look());
+      this.#scope.every(PUSH_MS, () => this.#push());
       this.#scope.defer(
         this.#sources.machineChanges.on(() => {
           this.#haveMachinesChanged = true;
@@ -62,7 +62,7 @@ export class PeerEvents {
       this.#contents = new Map(peer.contents.map((each) => [each.sha1, JSON.stringify(each)]));
     }
     // Update the other clients first, so that all of them have the same state from here on.
-    this.#look();
+    this.#push();
     stream.send('snapshot', this.#snapshot(this.#told ?? this.#now()));
     this.#clients.add(stream);
     stream.onClose(() => this.#forget(stream));
@@ -82,7 +82,7 @@ export class PeerEvents {
     if (this.#clients.size === 0) this.close();
   }
 
-  #look(): void {
+  #push(): void {
     const now = this.#now();
     const changes = this.#told && this.#changes(this.#told, now);
     this.#told = now;

@@ -6,7 +6,7 @@ import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Room } from '../../sharing/items/testing/room.ts';
 import { startPeerApi } from './peer-server.ts';
 
-test('a page that has not heard of a new version yet gets its details under the old sha1', async (t) => {
+test('a page that does not know of a new version yet gets its details under the old sha1', async (t) => {
   const room = new Room(t);
   await room.write('lesson/task', 'one');
   const [teacher, pupil] = await Promise.all([room.open('teacher'), room.open('pupil')]);

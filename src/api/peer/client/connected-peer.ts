@@ -68,11 +68,11 @@ import { answerCodes } from './answer-codes.ts';
 import { type Asking, type PeerConnection, parsed } from './peer-connection.ts';
 
 /** How soon, and how seldom at most, to ask how far a share is. */
-const LOOK_DELAYS = { firstMs: 10, longestMs: 250 };
+const POLL_DELAYS = { firstMs: 10, longestMs: 250 };
 /** A snapshot has these fields too. */
 const NO_STREAM_MS = 500;
 
-const ContentNewsSchema = PeerChangesSchema.pick({ contents: true, removedContents: true, machinesChanged: true });
+const ContentChangesSchema = PeerChangesSchema.pick({ contents: true, removedContents: true, machinesChanged: true });
 
 type HashingOptions = Pick<ShareOptions, 'onProgress' | 'signal'>;
 
@@ -145,7 +145,7 @@ export class ConnectedPeer implements PeerControl {
   /** Waits until a share is hashed, or cancels it. */
   async #shared(id: number, path: string, options: ShareOptions): Promise<SharedContent> {
     const { onFound, onProgress, signal } = options;
-    const delays = new Backoff(LOOK_DELAYS);
+    const delays = new Backoff(POLL_DELAYS);
     while (!signal?.aborted) {
       const share = await this.#json('GET', `/shares/${id}`, ShareDetailsSchema);
       const { sha1, magnet, error, size } = share;
@@ -393,7 +393,7 @@ export class ConnectedPeer implements PeerControl {
     return this.close();
   }
 
-  // Requests wait for the first snapshot, so that a listener hears what any later call changes.
+  // Requests wait for the first snapshot, so that a listener is notified of whatever a later call changes.
   readonly #json: PeerConnection['json'] = async (...request) => {
     await this.#stream?.ready;
     return await this.#connection.json(...request);
@@ -446,7 +446,7 @@ export class ConnectedPeer implements PeerControl {
     let isFirst = true;
     for await (const { event, json } of this.#connection.events('/events', stop)) {
       if (stop.aborted) return;
-      const { contents = [], removedContents = [], machinesChanged = false } = parsed(ContentNewsSchema, json);
+      const { contents = [], removedContents = [], machinesChanged = false } = parsed(ContentChangesSchema, json);
       if (isFirst) this.#events.reset(contents);
       else if (event === 'snapshot') this.#events.replace(contents);
       else for (const content of contents) this.#events.update(content);

@@ -42,7 +42,7 @@ test('only the peer that left a note counts as running, and its end ends every w
   await noPeer();
 });
 
-test('the wait for a delivery hears of changes although all event streams are taken', async (t) => {
+test('the wait for a delivery notices changes although all event streams are taken', async (t) => {
   const { api, control, folder } = await TestPeerApi.start(t, { token: TOKEN });
   await mkdir(lastingFolder(folder));
   await note(folder, api);

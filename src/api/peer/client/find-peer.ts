@@ -12,11 +12,11 @@ export interface RunningPeer {
 /**
  * Connects to the peer that `swarmkeeper peer` runs with a data folder; undefined if there is none.
  * @param data as `--data`
- * @param patienceMs how long it may take to answer; by default, as long as for any request
+ * @param timeoutMs how long it may take to answer; by default, as long as for any request
  * @throws {PeerError} NO_ANSWER if it hangs; OTHER_RELEASE or NOT_LOADED if it must be restarted
  */
-export async function findPeer(data: string | undefined, patienceMs?: number): Promise<RunningPeer | undefined> {
-  const running = await connect(data, patienceMs);
+export async function findPeer(data: string | undefined, timeoutMs?: number): Promise<RunningPeer | undefined> {
+  const running = await connect(data, timeoutMs);
   if (running === undefined || running.note.release === programVersion()) return running;
   await running.peer.close();
   const { otherReleaseError } = await import('./other-release.ts');
@@ -34,17 +34,17 @@ export async function requirePeer(data: string | undefined): Promise<RunningPeer
 }
 
 /** Returns the note of the running peer, whatever its release. @throws {PeerError} NO_ANSWER, NOT_LOADED */
-export async function findPeerNote(data: string | undefined, patienceMs?: number): Promise<PeerNote | undefined> {
-  const running = await connect(data, patienceMs);
+export async function findPeerNote(data: string | undefined, timeoutMs?: number): Promise<PeerNote | undefined> {
+  const running = await connect(data, timeoutMs);
   await running?.peer.close();
   return running?.note;
 }
 
-async function connect(data: string | undefined, patienceMs: number | undefined): Promise<RunningPeer | undefined> {
+async function connect(data: string | undefined, timeoutMs: number | undefined): Promise<RunningPeer | undefined> {
   const note = await readNote(lastingFolder(data));
   if (note === undefined) return undefined;
   // Most commands find no note, and then need neither the client nor its schemas.
   const { connectToNoted } = await import('./noted-peer.ts');
-  const peer = await connectToNoted(note, patienceMs);
+  const peer = await connectToNoted(note, timeoutMs);
   return peer && { peer, note };
 }

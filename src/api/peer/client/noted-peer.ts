@@ -6,10 +6,10 @@ import { PeerConnection } from './peer-connection.ts';
 import type { PeerNote } from './peer-note.ts';
 
 /** Connects to the peer that left a note; undefined if it has ended. @throws {PeerError} NO_ANSWER, NOT_LOADED */
-export async function connectToNoted(note: PeerNote, patienceMs?: number): Promise<ConnectedPeer | undefined> {
+export async function connectToNoted(note: PeerNote, timeoutMs?: number): Promise<ConnectedPeer | undefined> {
   const connection = new PeerConnection(note.port, note.token);
   try {
-    const { run } = await connection.json('GET', '/identity', PeerIdentitySchema, { silenceMs: patienceMs });
+    const { run } = await connection.json('GET', '/identity', PeerIdentitySchema, { silenceMs: timeoutMs });
     if (run === note.run) return new ConnectedPeer(connection);
   } catch (error) {
     connection.close();

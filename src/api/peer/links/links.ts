@@ -17,11 +17,11 @@ export const MAX_LINKS = 10_000;
 const MAX_NAME_CHARACTERS = 50;
 const MAX_OTHER_URLS = 8;
 /**
- * Another process may share a new version. Each request looks for one; so does a round through all links, with these
- * pauses.
+ * Another process may share a new version. Each request checks for one. A background task also checks all links in
+ * turn, and pauses this long before each batch.
  */
-const LOOK_PAUSE_MS = 1_000;
-const LOOKS_BETWEEN_PAUSES = 100;
+const CHECK_PAUSE_MS = 1_000;
+const LINKS_PER_BATCH = 100;
 
 export interface LinksOptions {
   /** The address to listen on; all by default. */
@@ -46,7 +46,7 @@ export class Links {
   #server: LinkServer | undefined;
   readonly #changes = new Queue();
   readonly #scope = Scope.root();
-  #isLooking = false;
+  #isChecking = false;
 
   constructor(peer: LocalPeer, options: LinksOptions = {}) {
     this.#peer = peer;
@@ -162,19 +162,19 @@ export class Links {
   #add(sha1: string, token: string): void {
     this.#tokens.set(sha1, token);
     this.#sha1s.set(token, sha1);
-    if (!this.#isLooking) this.#scope.spawn(() => this.#lookForVersions());
+    if (!this.#isChecking) this.#scope.spawn(() => this.#checkForVersions());
   }
 
   /** Ends outdated links that nobody requests, and so breaks off downloads that are under way. */
-  async #lookForVersions(): Promise<void> {
-    this.#isLooking = true;
+  async #checkForVersions(): Promise<void> {
+    this.#isChecking = true;
     while (this.#tokens.size > 0) {
       for (const [at, sha1] of [...this.#tokens.keys()].entries()) {
-        if (at % LOOKS_BETWEEN_PAUSES === 0) await this.#scope.sleep(LOOK_PAUSE_MS);
+        if (at % LINKS_PER_BATCH === 0) await this.#scope.sleep(CHECK_PAUSE_MS);
         await this.#endIfOutdated(sha1);
       }
     }
-    this.#isLooking = false;
+    this.#isChecking = false;
   }
 
   /** Returns whether the link is outdated. */

@@ -126,7 +126,7 @@ test('links are judged by what the copy will have, before any of them exists', (
   assert.deepEqual(refused([link('new', 'sub'), { path: ['old'] }]), ['new/mine', 'sub/far/x', 'root/x']);
 });
 
-test('each link costs a few looks at the disk, however long its target and its chain are', (t) => {
+test('each link costs a few system calls, however long its target and its chain are', (t) => {
   const root = downloaded({ file: 'x' });
   const links = Array.from({ length: 100 }, (_, at) => [
     link(`long${at}`, `${'a/'.repeat(400)}z`),
@@ -138,14 +138,14 @@ test('each link costs a few looks at the disk, however long its target and its c
     t.mock.method(realpathSync, 'native'),
   ];
   syncBuiltinESMExports();
-  const looks = () => calls.reduce((sum, { mock }) => sum + mock.callCount(), 0);
+  const callCount = () => calls.reduce((sum, { mock }) => sum + mock.callCount(), 0);
   const applying = steps.applyTree({ ...root, tree: { ...root.tree, links } });
-  for (let before = 0; !applying.next().done; before = looks()) assert.ok(looks() - before < 10, 'a step is short');
+  for (let before = 0; !applying.next().done; before = callCount()) assert.ok(callCount() - before < 10, 'a step is short');
   assert.equal(listEntries(root.top).length, links.length + 1);
-  assert.ok(looks() > links.length && looks() < 20 * links.length, `${looks()} looks`);
-  const before = looks();
+  assert.ok(callCount() > links.length && callCount() < 20 * links.length, `${callCount()} calls`);
+  const before = callCount();
   assert.equal(realPathOf(join(root.top, 'long0')), join(root.top, links[0].target));
-  assert.ok(looks() - before < 50);
+  assert.ok(callCount() - before < 50);
   t.mock.restoreAll();
   syncBuiltinESMExports();
 });

@@ -106,7 +106,7 @@ export class CopyFolder {
   created(fullPath: string): void {
     this.#created.add(fullPath);
     this.changed.add(dirname(fullPath));
-    // Otherwise each new entry would cost a look at all folders above it.
+    // Otherwise each new entry would cost a check of all folders above it.
     if (this.#wasMissing) this.#folders.forget();
     this.#wasMissing = false;
   }

@@ -136,9 +136,9 @@ async function write(file: string, stored: Stored): Promise<void> {
   await replaceFile(file, JSON.stringify(stored), { hasOtherWriters: true });
 }
 
-async function unlessMissing<Result>(path: string, look: () => Promise<Result>): Promise<Result | undefined> {
+async function unlessMissing<Result>(path: string, read: () => Promise<Result>): Promise<Result | undefined> {
   try {
-    return await look();
+    return await read();
   } catch (cause) {
     if (['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(codeOf(cause))) return undefined;
     const problem = `cannot read from ${path} what was excluded earlier: ${fileProblem(cause as Error)}`;

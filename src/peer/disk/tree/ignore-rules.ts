@@ -103,7 +103,7 @@ export class IgnoreRules {
   }
 }
 
-/** Returns a function that says whether the scan of a source would leave out a path by its name. It does not look at the disk. */
+/** Returns a function that says whether the scan would leave out a path by its name, without disk access. */
 export function ignoreRules(
   source: Pick<Source, 'folder' | 'name' | 'choices' | 'ignoreFiles' | 'leftOut'>,
 ): (path: readonly string[], isFolder: boolean) => boolean {

@@ -105,13 +105,13 @@ function entryIn(folder: Entry, name: string): Entry {
   folder.entries ??= new Map();
   let entry = folder.entries.get(name);
   if (!entry) {
-    entry = { folder, isInCopy: folder.isInCopy, ...(folder.fullPath && lookAt(join(folder.fullPath, name))) };
+    entry = { folder, isInCopy: folder.isInCopy, ...(folder.fullPath && lstatEntry(join(folder.fullPath, name))) };
     folder.entries.set(name, entry);
   }
   return entry;
 }
 
-function lookAt(fullPath: string): Pick<Entry, 'fullPath' | 'target'> {
+function lstatEntry(fullPath: string): Pick<Entry, 'fullPath' | 'target'> {
   try {
     const stats = lstatSync(fullPath, { throwIfNoEntry: false });
     if (stats?.isSymbolicLink()) return { target: readlinkSync(fullPath) };

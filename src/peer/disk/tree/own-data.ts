@@ -1,5 +1,5 @@
 // Recognises Swarmkeeper's own keys, tokens, backups and data folders. Other processes of the user may have other
-// options, so it also knows them by their looks.
+// options, so it also recognises them by their names, modes and contents.
 
 import { type BigIntStats, closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -94,7 +94,7 @@ export function isOwnEntry(name: string): boolean {
   return OWN_ENTRIES.some((entries) => entries.test(name));
 }
 
-/** Opening every file would double the time of a scan, so only a name or a mode that fits costs a look. */
+/** Opening every file would double the time of a scan, so a file is read only if its name or its mode fits. */
 function isBackup(fullPath: string, { mode, size }: BigIntStats): boolean {
   const { start, name, otherUsers } = BACKUPS;
   if (size < start.length || ((mode & otherUsers) !== 0n && !name.test(basename(fullPath)))) return false;

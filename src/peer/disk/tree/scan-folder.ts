@@ -362,8 +362,8 @@ function entryOf({ path, fullPath }: Root, isFolder: boolean, isFollowed: boolea
 /** Names are bytes only if one of them may not be UTF-8, because bytes cost much more than text. */
 function list(folder: string): Dirent<string | Buffer>[] {
   const listed = readdirSync(folder, { withFileTypes: true });
-  const isDoubtful = listed.some(({ name }) => name.includes('\ufffd'));
-  return isDoubtful ? readdirSync(folder, { withFileTypes: true, encoding: 'buffer' }) : listed;
+  const mayBeInvalidUtf8 = listed.some(({ name }) => name.includes('\ufffd'));
+  return mayBeInvalidUtf8 ? readdirSync(folder, { withFileTypes: true, encoding: 'buffer' }) : listed;
 }
 
 function isText(name: string | Buffer): boolean {

@@ -130,7 +130,7 @@ export function listTooLong(path: string): SourceError {
   );
 }
 
-/** Says why the system refuses to look at a path. */
+/** Says why the system refuses access to a path. */
 export function reasonOf({ code, message }: NodeJS.ErrnoException): string {
   return REASONS[code ?? ''] ?? message;
 }

@@ -147,7 +147,7 @@ export class HashMemory {
   }
 }
 
-/** Returns whether a source is one file that is too small to get a record, so that looking for one is of no use. */
+/** Returns whether a source is one file that is too small to get a record, so that a lookup is pointless. */
 export function isSmallFile({ files }: Source): boolean {
   return files.table.length === 1 && isSmall(files.table);
 }

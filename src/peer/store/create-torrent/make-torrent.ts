@@ -110,7 +110,7 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   const chunks = await hashContent(scope, plan, hashedFolder, options).catch((cause) => {
     throw CHANGES.has(cause.code) ? changedMeanwhile(path, cause) : cause;
   });
-  // A watcher hears of changes by itself, and a further try takes no new files.
+  // A watcher notices changes by itself, and a retry takes no new files.
   const mustBeSame = !isWatched && !steady?.isRetry && known.includes(0);
   const hasChanged = mustBeSame && !(await isStillAsFound(source, options));
   if (layout.files.length - countOf(unchanged) >= MANY_FILES) await makeRoom(scope);

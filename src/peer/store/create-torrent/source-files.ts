@@ -56,7 +56,7 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
   } = options;
   const whole = resolve(path);
   const beganNs = nowNs(machineOf(scope).clock);
-  const { stats, isLink } = await lookAt(path);
+  const { stats, isLink } = await statSource(path);
   const exclude = options.exclude?.length ? await withSpellingsOf(whole, options.exclude) : undefined;
   const choices = {
     exclude,
@@ -100,7 +100,7 @@ export async function findSource(path: string, options: ScanOptions = {}): Promi
 }
 
 /**
- * Brings the scan of a folder up to date, and looks only at these paths and the folders that lead to them.
+ * Brings the scan of a folder up to date, and scans only these paths and the folders that lead to them.
  * @returns undefined unless all of them were and are plain files, or nothing. Anything else can affect other entries.
  * @throws {SourceError}
  */
@@ -134,7 +134,7 @@ export async function findAgain(
 }
 
 /**
- * Returns whether a source still has the files that were found. If no folder has changed, it looks only at the empty
+ * Returns whether a source still has the files that were found. If no folder has changed, it checks only the empty
  * files: the store compares the states of the others before it shares them.
  * @throws {SourceError}
  */
@@ -170,7 +170,7 @@ async function namedAsArgument(path: string, choices: ScanChoices): Promise<Left
   return isTopReceived ? [{ path: '', reason: 'received' }] : [];
 }
 
-async function lookAt(path: string) {
+async function statSource(path: string) {
   const whole = resolve(path);
   try {
     const stats = await lstat(whole, { bigint: true });

@@ -1,10 +1,10 @@
-// For code that reacts to news and to deadlines. A crowd brings hundreds of changes per second, so one call covers all
-// changes of a short time. While nothing is due, there is no timer.
+// Calls a function after changes and at deadlines. Many machines cause hundreds of changes per second, so the calls
+// are throttled: one call covers all changes since the last. While nothing is due, there is no timer.
 
 import type { Timer } from './clock.ts';
 import type { Scope } from './scope.ts';
 
-/** News that is not urgent causes a call at most this often. */
+/** Changes that are not urgent cause a call at most this often. */
 export const NEWS_GAP_MS = 200;
 
 export class Wakeup {

@@ -144,7 +144,7 @@ export function peerControlConformance(
 
       await peer.pause(first.sha1);
       await rename(await write('saved'), path('seeded/syllabus/task'));
-      await waitFor('the news', async () => (await status())?.newest === 2);
+      await waitFor('version 2 to be known', async () => (await status())?.newest === 2);
       assert.deepEqual([(await status())?.state, (await status())?.version], ['paused', 1]);
       await peer.resume(first.sha1);
       await waitFor('the next version', () => versions.includes(2));

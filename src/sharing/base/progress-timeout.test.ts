@@ -7,7 +7,7 @@ import { ProgressTimeout } from './progress-timeout.ts';
 const TIMEOUT_MS = 60_000;
 const STATUS = { sha1: 'a', name: 'film', state: 'downloading', reason: null, bytesDone: 0 } as ContentStatus;
 
-/** Begins a wait, and returns a function that looks again after some time. @param code of the peer's stall, if any */
+/** Begins a wait, and returns a function that checks it again after some time. @param code of the peer's stall, if any */
 async function waiting(code: string | undefined) {
   const clock = new TestClock();
   const timeout = new ProgressTimeout(TIMEOUT_MS, async () => (code ? { code, message: 'why' } : undefined), clock);
@@ -19,24 +19,24 @@ async function waiting(code: string | undefined) {
 }
 
 test('a download that was stalled before the wait gets the whole time', async () => {
-  const lookAfter = await waiting('NO_PEERS');
-  await lookAfter(TIMEOUT_MS - 1);
-  await assert.rejects(lookAfter(1), { code: 'TIMED_OUT', message: 'film made no progress for 60 s: why' });
+  const checkAfter = await waiting('NO_PEERS');
+  await checkAfter(TIMEOUT_MS - 1);
+  await assert.rejects(checkAfter(1), { code: 'TIMED_OUT', message: 'film made no progress for 60 s: why' });
 });
 
 test('work that completes no piece may take any time, and a pause then gets the whole time', async () => {
   for (const code of [undefined, 'PREPARING', 'FINISHING']) {
-    const lookAfter = await waiting(code);
-    await lookAfter(10 * TIMEOUT_MS);
-    await lookAfter(1, { state: 'paused' });
-    await assert.rejects(lookAfter(TIMEOUT_MS, { state: 'paused' }), /it is paused/);
+    const checkAfter = await waiting(code);
+    await checkAfter(10 * TIMEOUT_MS);
+    await checkAfter(1, { state: 'paused' });
+    await assert.rejects(checkAfter(TIMEOUT_MS, { state: 'paused' }), /it is paused/);
   }
 });
 
 test('a follower whose attempts keep failing ends with its problem', async () => {
-  const lookAfter = await waiting(undefined);
+  const checkAfter = await waiting(undefined);
   const full = { state: 'paused', reason: 'the disk is full' } as const;
-  await lookAfter(1, full);
-  await lookAfter(TIMEOUT_MS / 2, { state: 'checking' });
-  await assert.rejects(lookAfter(TIMEOUT_MS / 2, full), /the disk is full/);
+  await checkAfter(1, full);
+  await checkAfter(TIMEOUT_MS / 2, { state: 'checking' });
+  await assert.rejects(checkAfter(TIMEOUT_MS / 2, full), /the disk is full/);
 });

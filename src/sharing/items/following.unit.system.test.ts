@@ -140,7 +140,7 @@ describe('Following', { concurrency: 4 }, () => {
         return sha1;
       };
       const isTold = async () => (await teacher.followers(teacher.contents[0].sha1))[0]?.problem === 'EDITED';
-      if (keeps === 'downloads') await waitFor('the publisher to hear of the edit', isTold);
+      if (keeps === 'downloads') await waitFor('the publisher to learn of the edit', isTold);
       await room.write('lesson/notes', 'second');
       await hasEdit(2);
       for (const version of [2, 3]) {

@@ -23,7 +23,7 @@ export interface RenamedPath {
   readonly path: string;
 }
 
-/** Something about one content that its user should hear. */
+/** Something to report to the user about one content. */
 export type ContentNotice =
   /** A tracker refused the content, or must not be asked. */
   | { readonly type: 'refused'; readonly message: string }

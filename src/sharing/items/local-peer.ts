@@ -47,7 +47,7 @@ import { ContentEvents } from './status/content-events.ts';
 import { rowsOf, rowsToRemove } from './status/entry-rows.ts';
 import { StatusList, type StatusWatch } from './status/status-list.ts';
 
-/** News about trackers, clusters and the network. */
+/** Notices about trackers, clusters and the network. */
 export type { LocalGetOptions, PeerNotice, StatusWatch, TorrentBytes };
 
 export interface LocalPeerOptions extends WebDownloadsOptions {
@@ -161,14 +161,14 @@ export class LocalPeer implements PeerControl {
       downloads: this.#options.downloads,
       signal: this.#signal(options.signal),
     };
-    const news: string[] = [];
-    const { onWarning = (message: string) => void news.push(message) } = options;
+    const takeoverWarnings: string[] = [];
+    const { onWarning = (message: string) => void takeoverWarnings.push(message) } = options;
     const take = async (asked: Asked) => await this.#memory?.take(asked, onWarning);
     const { startDownload } = await import('./get/start-download.ts');
     const start = () => startDownload(this.#peer, { ...request, take, scope: this.#scope });
     const { isKnown, ...started } = await (this.#memory?.request(start) ?? start());
     const { sha1, warnings } = started;
-    warnings.push(...news);
+    warnings.push(...takeoverWarnings);
     if (isKnown && files) {
       if (this.#peer.contents.get(sha1)?.download) await this.content(sha1).alsoWant(files);
       else warnings.push('the peer is already looking for this content; choose its files once they are known');

@@ -6,7 +6,7 @@ import type { Address } from '../base/peer-control.ts';
 export type { ClusterLookup };
 
 /** Milliseconds, or `brief` where nobody expects a tracker. */
-export type SearchPatience = number | 'brief';
+export type SearchTimeout = number | 'brief';
 
 /** A brief search asks after 0, 100, 300 and 700 ms, which outlasts a usual election. The last two use broadcast too. */
 const BRIEF_MS = 850;
@@ -18,16 +18,16 @@ const BRIEF_GROUP_ALONE_MS = 150;
  */
 export async function locateTracker(
   lookup: ClusterLookup & Pick<NetworkSettings, 'onBlocked'>,
-  patience?: SearchPatience,
+  timeout?: SearchTimeout,
 ): Promise<Address> {
   const network = new Network(lookup);
-  const groupAloneMs = patience === 'brief' ? BRIEF_GROUP_ALONE_MS : undefined;
+  const groupAloneMs = timeout === 'brief' ? BRIEF_GROUP_ALONE_MS : undefined;
   const requester = new PeerInfoRequester(network, { groupAloneMs, ...lookup });
   try {
     // The search uses this socket if it is open, and only this one notices a firewall.
     if (lookup.onBlocked) await network.mdns.ready;
     await requester.open();
-    if (patience !== 'brief') return await requester.locate(patience);
+    if (timeout !== 'brief') return await requester.locate(timeout);
     // This waits longer for a tracker that has begun to answer.
     await requester.answersNow(BRIEF_MS);
     return requester.tracker ?? (await requester.locate(0));

@@ -27,7 +27,7 @@ export interface Leaving {
   readonly sha1s: readonly string[];
 }
 
-/** Changes nothing. @throws {StoreError} UNMOUNTED, or if the files cannot be looked at */
+/** Changes nothing. @throws {StoreError} UNMOUNTED, or if the files cannot be inspected */
 export async function planRemoval(leaving: Leaving): Promise<RemovalPlan> {
   const { peer, sha1s } = leaving;
   const entry = entryOf(leaving);

@@ -196,7 +196,7 @@ for (const atomic of [false, true]) {
   });
 }
 
-test('a repair continues after a look at the plan', async (t) => {
+test('a repair continues after the plan was requested', async (t) => {
   const { teacher, pupil } = await teacherAndPupil(t);
   const { id, sha1 } = await pupil.get(await teacher.publish({ a: 'one', b: 'two' }), teacher);
   await teacher.peer.pause(sha1);

@@ -114,14 +114,14 @@ export async function startUpdate(
 /** Resolves when the named key is proven, or the content is paused, or no peer has turned up in time. */
 async function publisherChecked({ scope }: Peer, content: PeerContent, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const look = () => (content.versions.awaitedKey === undefined || content.state === 'paused') && resolve();
+  const check = () => (content.versions.awaitedKey === undefined || content.state === 'paused') && resolve();
   let timer = scope.after(PUBLISHER_VERDICT_MS, resolve);
   const forget = content.on(({ type }) => {
-    if (type !== 'metainfo') return void look();
+    if (type !== 'metainfo') return void check();
     timer.cancel();
     timer = scope.after(PUBLISHER_VERDICT_MS, resolve);
   });
-  look();
+  check();
   await untilAborted(promise, signal).finally(() => {
     forget();
     timer.cancel();
@@ -156,11 +156,11 @@ async function laterVersion(
   const isLater = (version: Version) => (have ? succession(have, version) === 'newer' : version.key === key);
   const claimed = found?.claimed?.find(isLater);
   if (found && claimed) return { wanted: found, version: claimed, warnings: [] };
-  const news = have && !have.isPrivate ? await peer.versions.newest(have, { peers, signal }) : undefined;
-  if (news) {
-    const { version } = news;
+  const newest = have && !have.isPrivate ? await peer.versions.newest(have, { peers, signal }) : undefined;
+  if (newest) {
+    const { version } = newest;
     if (found && foundSha1 === version.sha1) return { wanted: found, version, warnings: [] };
-    const wanted = { infoHash: parseInfoHash(version.sha1), name: place.savedAs, trackers: [], peers: news.peers };
+    const wanted = { infoHash: parseInfoHash(version.sha1), name: place.savedAs, trackers: [], peers: newest.peers };
     const other = `the list has another ${found?.name}, ${foundSha1}, which is not a later version from the publisher of ${path}`;
     return { wanted, version, warnings: found && version.sha1 === sha1 ? [other] : [] };
   }

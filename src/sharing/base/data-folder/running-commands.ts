@@ -156,7 +156,7 @@ function openList(folder: string): DatabaseSync {
   }
 }
 
-/** Only inside a transaction, because a look at a lock takes it for a moment. */
+/** Call this only inside a transaction, because testing a lock takes it for a moment. */
 function dropEnded(db: DatabaseSync, folder: string): void {
   for (const { id } of db.prepare('SELECT id FROM COMMAND').all()) {
     const own = join(folder, String(id));

@@ -9,7 +9,7 @@ import { SharedHome } from './shared-home.ts';
 function newHome(t) {
   const home = temporaryFolder();
   const data = join(home, 'data');
-  /** A process that only looks. */
+  /** A process that only reads. */
   const command = (name, boot = `boot of ${name}`) => {
     const shared = new SharedHome(data, { name, boot });
     t.after(() => shared.close());
@@ -23,7 +23,7 @@ function newHome(t) {
   return { home, data, command, peer, folderOf: (name) => join(data, 'by-machine', name) };
 }
 
-test('a command that only looks creates nothing', (t) => {
+test('a command that only reads creates nothing', (t) => {
   const { home, data, command, peer, folderOf } = newHome(t);
   assert.equal(command('a').find(), data);
   assert.deepEqual(readdirSync(home), []);

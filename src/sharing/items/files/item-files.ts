@@ -12,8 +12,8 @@ import type { Entry } from '../../entries/entry.ts';
 import { bytesOfFile, type FilesPage, fileViews } from './file-views.ts';
 import { childrenOf, type FolderRow, rowOf } from './folder-view.ts';
 
-/** A listing looks at no more files on the disk, because a page repeats it every few seconds. */
-const MAX_LOOKED_AT = 2_000;
+/** A listing checks at most this many files on the disk, because a page repeats it every few seconds. */
+const MAX_CHECKED = 2_000;
 /** A listing waits this long for the hashes that tell an edit from a mere change of times. */
 const HASHING_MS = 1_000;
 
@@ -63,7 +63,7 @@ export class ItemFiles {
       ...page.filter(({ kind }) => kind === 'folder').map(({ indexes }) => indexes),
     );
     const lacking = download.have.isFull ? [] : below.filter(this.#lacksPieces);
-    const byUrgency = [here, lacking, below].flatMap((each) => each.slice(0, MAX_LOOKED_AT)).slice(0, MAX_LOOKED_AT);
+    const byUrgency = [here, lacking, below].flatMap((each) => each.slice(0, MAX_CHECKED)).slice(0, MAX_CHECKED);
     const conditions = await this.#checkedConditions([...new Set(byUrgency)]);
     const entries = page.map((child) => rowOf(download, child, conditions));
     const kept = await this.#keptRows();
@@ -111,15 +111,15 @@ export class ItemFiles {
     return await Promise.all(rows);
   }
 
-  /** Lets a download hash the files whose changes are news to it, so that its status agrees with the listing. */
+  /** Lets a download hash the files whose changes it has not noticed yet, so that its status agrees with the listing. */
   async #checkedConditions(indexes: readonly number[]): Promise<FileConditions> {
     const conditions = await this.#conditions(indexes);
     const { userModified, isShared } = this.#download;
     const known = new Map(userModified.map(({ index, isMissing }) => [index, isMissing ? 'missing' : 'edited']));
-    const news = [...conditions].filter(([index, { state }]) => state !== (known.get(index) ?? 'untouched'));
-    // A share stops when it finds a change, and a look at its page must not cause that.
-    if (news.length === 0 || isShared) return conditions;
-    const hashed = this.#content.verify(news.map(([index]) => index));
+    const unnoticed = [...conditions].filter(([index, { state }]) => state !== (known.get(index) ?? 'untouched'));
+    // A share stops when it finds a change, and opening its page must not cause that.
+    if (unnoticed.length === 0 || isShared) return conditions;
+    const hashed = this.#content.verify(unnoticed.map(([index]) => index));
     await this.#unlessClosed(Promise.race([hashed, this.#content.scope.sleep(HASHING_MS)]));
     return await this.#conditions(indexes);
   }

@@ -47,7 +47,7 @@ export interface LocalGetOptions extends GetOptions {
   readonly onFound?: (message: string) => void;
   /** Is told if nobody seems to have a name, while the search continues. */
   readonly onWaiting?: (message: string) => void;
-  /** True if the caller keeps asking, and has heard before why the name is not found. */
+  /** True if the caller keeps asking, and already knows why the name is not found. */
   readonly isRepeated?: boolean | undefined;
   /** For a URL: true if somebody other than the peer's user asks. Files on the peer's own machine are refused then. */
   readonly isConfined?: boolean | undefined;

@@ -10,8 +10,8 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { PeerError } from '../../base/peer-error.ts';
 
 const POLL_MS = 3_000;
-/** A download may be idle for weeks. The time between two looks grows to this. */
-const LONGEST_LOOK_MS = 60_000;
+/** A download may be idle for weeks. The time between two polls grows to this. */
+const LONGEST_POLL_MS = 60_000;
 /** Anybody can share something under a name. That ends a download only after its own peers have had time to return. */
 const STRANGER_MS = 15_000;
 
@@ -35,9 +35,9 @@ export interface NamedDownload {
   /** What its name led to, and the same search again. */
   readonly found: WantedContent;
   readonly find: () => Promise<WantedContent>;
-  /** Returns false in a network that must not hear the name. */
+  /** Returns false in a network to which the name must not be revealed. */
   readonly mayAsk: () => boolean;
-  /** A follower that knows a version hears of later ones from its publisher. */
+  /** A follower that knows a version learns of later ones from its publisher. */
   readonly isFollowed: () => boolean;
   /** Returns the bytes that the peer has received. A download may only be waiting for its turn. */
   readonly received: () => number;
@@ -51,12 +51,12 @@ export async function whenSuperseded(download: NamedDownload, signal: AbortSigna
   const { scope, content, found, find, isFollowed, received } = download;
   for (let idleMs = 0; ;) {
     const before = received();
-    const waitMs = Math.min(LONGEST_LOOK_MS, Math.max(POLL_MS, idleMs / 10));
+    const waitMs = Math.min(LONGEST_POLL_MS, Math.max(POLL_MS, idleMs / 10));
     await scope.sleep(waitMs, signal);
     if (isFollowed() && content.version) continue;
     const isWaiting = content.state === 'metadata' || content.state === 'downloading';
     idleMs = isWaiting && received() === before ? idleMs + waitMs : 0;
-    // No answer is no news.
+    // A failed lookup proves nothing, so the download keeps waiting.
     const next = idleMs > 0 && download.mayAsk() ? await find().catch(() => undefined) : undefined;
     const sha1 = next && formatInfoHash(next.infoHash);
     if (!next || !sha1 || sha1 === content.sha1 || next.name !== found.name || received() !== before) continue;

@@ -42,7 +42,7 @@ export interface Asked {
 }
 
 /** See `StatusWatch`. */
-type Watch = Record<'take' | 'takeNews', () => Map<string, ContentStatus | undefined>>;
+type Watch = Record<'take' | 'takeWithoutProgress', () => Map<string, ContentStatus | undefined>>;
 
 export class UserMemory {
   readonly #options: UserMemoryOptions;
@@ -88,12 +88,12 @@ export class UserMemory {
     const folder = realFolder(asked.folder);
     const spellings = [...new Set([asked.folder, folder])];
     const others = this.#isBackground ? spellings.map((each) => downloadsFolder(data, each)) : [lastingFolder(data)];
-    const look = (other: string) =>
+    const storedIn = (other: string) =>
       storedDownloads(other, asked.savedAs, asked.savedAs ? undefined : asked.sha1).find(
         (each) => !each.isShared && realFolder(each.folder) === folder,
       );
-    const from = others.find(look);
-    const found = from === undefined ? undefined : look(from);
+    const from = others.find(storedIn);
+    const found = from === undefined ? undefined : storedIn(from);
     const names = [asked.savedAs, asked.sha1, asked.name, found?.name, found?.sha1].flatMap((name) =>
       name ? join(folder, name) : [],
     );
@@ -117,7 +117,7 @@ export class UserMemory {
       await prepareMove(from, keepsRows, this.#scope);
       this.#scope.signal.throwIfAborted();
       // It may have moved before the reservation.
-      const download = look(from);
+      const download = storedIn(from);
       const isTaken = download !== undefined && this.#move(moveDownload, download, from, asked, keepsRows);
       if (isTaken) await this.#takeRequests(download, from, asked.folder);
       if (isTaken && lock) warn(`${path} leaves your background peer; \`get --background\` hands it back`);
@@ -128,9 +128,9 @@ export class UserMemory {
 
   /**
    * Tells the other peers and `list` what has changed. They can do without it, for example on a full disk.
-   * @param changes only the timer takes all progress. Each of a thousand downloads would otherwise write all of them
+   * @param changes only the timer includes progress. Otherwise each of a thousand requests would rewrite all statuses
    */
-  publish(changes: keyof Watch = 'takeNews'): void {
+  publish(changes: keyof Watch = 'takeWithoutProgress'): void {
     if (this.#scope.isClosed || !this.#changes) return;
     const items: [string, Item | undefined][] = [];
     for (const [sha1, status] of this.#changes[changes]()) {

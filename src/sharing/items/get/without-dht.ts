@@ -23,11 +23,11 @@ export async function explainMissingDht(
     const message = `${cause}: ${REMEDY}. If it is shared in your network: ${error.message}`;
     throw new TrackerError('NO_TRACKER', message, { cause: error });
   });
-  const look = () => {
+  const check = () => {
     if (content.stall?.code !== 'NO_PEERS' || content.download?.bytesDone || content.tiers.length > 0) return;
     forget();
     warn?.(`${cause}; waiting until somebody in your network shares it. Otherwise, ${REMEDY}`);
   };
-  const forget = content.on(look);
-  look();
+  const forget = content.on(check);
+  check();
 }

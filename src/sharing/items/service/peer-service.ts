@@ -26,7 +26,7 @@ import { UploadFolder } from './upload-folder.ts';
 
 export type { IncomingCode, UndecidedOffer };
 
-const LOOK_EVERY_MS = 5_000;
+const POLL_MS = 5_000;
 
 export interface ServiceOptions {
   /** Folders that downloads may go to, besides the default one. */
@@ -295,11 +295,11 @@ export class PeerService {
     await this.#receive(parts, options);
   }
 
-  /** Calls `look` again and again until the service is closed, also after a failure. */
-  #repeat(look: () => Promise<unknown>): void {
+  /** Calls `poll` again and again until the service is closed, also after a failure. */
+  #repeat(poll: () => Promise<unknown>): void {
     this.#scope.spawn(async (signal) => {
       while (!signal.aborted)
-        await Promise.allSettled([untilAborted(look(), signal), this.#scope.sleep(LOOK_EVERY_MS)]);
+        await Promise.allSettled([untilAborted(poll(), signal), this.#scope.sleep(POLL_MS)]);
     });
   }
 }

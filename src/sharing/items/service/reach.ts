@@ -18,8 +18,8 @@ export function reachOf(
   hasNetwork = reachableAddresses().length > 0,
 ): Reach {
   if (!hasNetwork || (host !== undefined && isLoopback(host))) return 'machine';
-  const isHeard = localDiscovery && (host !== undefined || !interfaces?.every(isLoopback));
+  const isDiscoverable = localDiscovery && (host !== undefined || !interfaces?.every(isLoopback));
   const trackerHost = tracker?.replace(/:\d+$/, '').replaceAll(/[[\]]/g, '');
   const isListed = trackerHost !== undefined && trackerHost !== 'localhost' && !isLoopback(trackerHost);
-  return isHeard || isListed ? 'network' : 'unlisted';
+  return isDiscoverable || isListed ? 'network' : 'unlisted';
 }

@@ -26,7 +26,7 @@ interface Entry {
 }
 
 /** Maximum number of concurrent `lstat` calls. */
-const LOOKING = 16;
+const MAX_CONCURRENT_STATS = 16;
 
 /** The share folder does not exist or cannot be read. */
 export class ShareFolderError extends CodedError<'NO_SHARE_FOLDER'> {
@@ -83,7 +83,7 @@ export class ShareFolder {
       },
     );
     const entries: Entry[] = [];
-    await forEachAtOnce(found, LOOKING, async (name) => {
+    await forEachAtOnce(found, MAX_CONCURRENT_STATS, async (name) => {
       // Skip entries that were just deleted, or whose names are not valid UTF-8.
       const stats = await lstat(join(folder, name)).catch(() => undefined);
       if (!stats) return;

@@ -11,7 +11,7 @@ import { untilAborted } from '../../../runtime/until-aborted.ts';
 const MAX_HASHING = 2;
 /** Maximum number of small files that start together. */
 export const GROUP_FILES = 32;
-/** A shorter queue is not worth a look at the sizes. */
+/** For a shorter queue, measuring the sizes is not worth its cost. */
 export const LONG_QUEUE = 8;
 const SMALL_BYTES = 1 << 20;
 
@@ -37,9 +37,9 @@ export class ShareQueue {
   /** @throws what `share` throws; an error if the signal aborts before its turn */
   async run(path: string, signal: AbortSignal, share: Task): Promise<void> {
     const isLong = ++this.#unfinished > LONG_QUEUE || !this.#arrivals.isIdle;
-    const lookAtSize = () => this.#arrivals.run(() => this.#isSmall(path));
+    const checkIsSmall = () => this.#arrivals.run(() => this.#isSmall(path));
     try {
-      if (isLong && (await untilAborted(lookAtSize(), signal))) return await this.#runInGroup(signal, share);
+      if (isLong && (await untilAborted(checkIsSmall(), signal))) return await this.#runInGroup(signal, share);
       this.#openGroup = undefined;
       await this.#hashing.run(signal, share);
     } finally {

@@ -106,10 +106,10 @@ export async function isFromPublisher(download: ContentHandle, key: string, pare
  * @returns false if its list of files has not arrived in time. The download then keeps waiting
  * @throws as `ContentHandle.completed`
  */
-export async function hasBegun(download: ContentHandle, patienceMs: number, parent: Scope): Promise<boolean> {
+export async function hasBegun(download: ContentHandle, maxWaitMs: number, parent: Scope): Promise<boolean> {
   const scope = parent.child();
   const end = () => void scope.close();
-  scope.after(patienceMs, end);
+  scope.after(maxWaitMs, end);
   let isKnown = false;
   const onProgress = ({ state, bytesLeft, following, web }: ContentStatus) => {
     isKnown = bytesLeft !== null;
@@ -213,7 +213,7 @@ async function seeding(
   const removed = () => new PeerError('REMOVED', `the content ${sha1} was removed before it was complete`);
   const scope = parent.child();
   const timeout = timeoutMs === undefined ? undefined : new ProgressTimeout(timeoutMs, stallAfter, scope.clock);
-  const look = async () => {
+  const check = async () => {
     try {
       // An event may be older than a `resume` that the caller has just made, so only the present status counts.
       const content = await peer.status(awaitedId({ id, sha1 }, isFollowed));
@@ -232,9 +232,9 @@ async function seeding(
       reject(error instanceof PeerError && error.code === 'NOT_FOUND' ? removed() : error);
     }
   };
-  const forget = follow(({ type }) => (type === 'closed' ? reject(closedError()) : void look()));
-  if (onProgress || timeout) scope.every(PROGRESS_MS, () => void look());
-  void look();
+  const forget = follow(({ type }) => (type === 'closed' ? reject(closedError()) : void check()));
+  if (onProgress || timeout) scope.every(PROGRESS_MS, () => void check());
+  void check();
   hope?.(scope.signal).catch(reject);
   try {
     return await untilAborted(promise, signal);

@@ -30,7 +30,7 @@ export class ContentEvents {
     return this.#reported.has(sha1);
   }
 
-  /** @param sha1 if given, the listener hears nothing about other contents */
+  /** @param sha1 if given, the listener gets no events of other contents */
   on(listener: Listener, sha1?: string): () => void {
     const emitter = this.#listeners.get(sha1) ?? new Emitter();
     this.#listeners.set(sha1, emitter);

@@ -15,8 +15,8 @@ export interface StatusWatch {
    * Returns the statuses that may have changed since the last call, by sha1; undefined for a content that was removed.
    */
   take(): Map<string, ContentStatus | undefined>;
-  /** Like `take`, but leaves those that have only made progress for later. Its cost follows the changes. */
-  takeNews(): Map<string, ContentStatus | undefined>;
+  /** Like `take`, but skips contents that have only made progress. So its cost depends only on the other changes. */
+  takeWithoutProgress(): Map<string, ContentStatus | undefined>;
   end(): void;
 }
 
@@ -27,7 +27,7 @@ export class StatusList {
   readonly #web: () => WebDownloads | undefined;
   /** The sha1s that each watch has yet to take, besides those that the Download Manager reports. */
   readonly #watches = new Set<Set<string>>();
-  /** `publicIn` of each sent content at the last look, by sha1. It changes when other contents come and go. */
+  /** `publicIn` of each sent content at the last check, by sha1. It changes when other contents come and go. */
   readonly #publicIn = new Map<string, string | undefined>();
 
   /** @param web returns undefined until the peer has had a URL */
@@ -91,7 +91,7 @@ export class StatusList {
     return content && publicFolderOf(content, this.#peer.paths.entries);
   }
 
-  #lookAtSent(): void {
+  #refreshPublicIn(): void {
     for (const [sha1, before] of this.#publicIn) if (this.#publicFolderOf(sha1) !== before) this.changed(sha1);
   }
 
@@ -106,10 +106,10 @@ export class StatusList {
     };
     return {
       take: () => {
-        if (changed.size > 0) this.#lookAtSent();
+        if (changed.size > 0) this.#refreshPublicIn();
         return takeWith(take());
       },
-      takeNews: () => takeWith([]),
+      takeWithoutProgress: () => takeWith([]),
       end: () => {
         this.#watches.delete(changed);
         end();

@@ -386,13 +386,13 @@ function isAllUnticked({ ticks = [] }: SendPlan['choices']): boolean {
 /** Refuses a version that may differ from the earlier one only because `--exclude` or `--follow-links` is missing. */
 function requireNoOptions({ source, differences }: PathSurvey): void {
   const links = source.leftOut.filter(({ reason }) => reason === 'outside-link').map(({ path }) => path);
-  const doubtful = differences
+  const uncertain = differences
     ? [...differences.added, ...(differences.removed.length > 0 ? links : [])]
     : ['its files'];
-  if (doubtful.length === 0) return;
+  if (uncertain.length === 0) return;
   throw new PeerError(
     'UNKNOWN_OPTIONS',
-    `your peer does not know with which options you sent ${source.name}, so it cannot tell whether to send ${firstPaths(doubtful)}; repeat your command once, or remove ${source.name} from your list and send it anew`,
+    `your peer does not know with which options you sent ${source.name}, so it cannot tell whether to send ${firstPaths(uncertain)}; repeat your command once, or remove ${source.name} from your list and send it anew`,
   );
 }
 

@@ -1,4 +1,4 @@
-// The scan of a share, for commands that look at a path before they have a peer.
+// The scan of a share, for commands that inspect a path before they have a peer.
 
 import type { Source } from '../../../../peer/disk/tree/source.ts';
 import type { ScanOptions } from '../../../../peer/store/create-torrent/source-files.ts';

@@ -38,8 +38,8 @@ const PEERS = 60;
 const PIECES_EACH = 500;
 
 /**
- * Serves the pages of a peer with events of invented downloads, which all advance every PUSH_MS. So the benchmark measures the
- * page and not the peer.
+ * Serves the pages of a peer with events of invented downloads, which all advance every PUSH_MS. So the benchmark
+ * measures the page and not the peer.
  */
 export async function madeUpPeer({ downloads, pieces: pieceCount }: MadeUpPeerOptions): Promise<MadeUpPeer> {
   const contents = Array.from({ length: downloads }, (_, number) => download(number, pieceCount * PIECE_BYTES));

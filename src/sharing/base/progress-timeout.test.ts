@@ -7,7 +7,7 @@ import { ProgressTimeout } from './progress-timeout.ts';
 const TIMEOUT_MS = 60_000;
 const STATUS = { sha1: 'a', name: 'film', state: 'downloading', reason: null, bytesDone: 0 } as ContentStatus;
 
-/** Begins a wait, and returns a function that checks it again after some time. @param code of the peer's stall, if any */
+/** Begins a wait, and returns a function that checks it after some time. @param code of the peer's stall, if any */
 async function waiting(code: string | undefined) {
   const clock = new TestClock();
   const timeout = new ProgressTimeout(TIMEOUT_MS, async () => (code ? { code, message: 'why' } : undefined), clock);

@@ -104,7 +104,7 @@ export class Entries implements ContentOwner {
 
   /**
    * Reads the stored entries.
-   * @param expectsContents true if the peer will resume their contents. Each stored sha1 then joins its entry in advance
+   * @param expectsContents true if the peer will resume their contents. Their sha1s then join the entries in advance
    */
   async load(expectsContents: boolean): Promise<void> {
     for (const { id, place, saved = NO_FIELDS } of await this.#parts.records.load()) {

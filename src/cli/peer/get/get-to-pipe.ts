@@ -14,8 +14,8 @@ import type { PeerCommandOptions } from '../peer-options.ts';
 import { TEMPORARY_ADVICE, withPrivateFolder } from '../private-folder.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
-import { serveWaiting, tellOthersHow, UrlReporter } from './url-reporter.ts';
 import type { UrlOptions } from './url-options.ts';
+import { serveWaiting, tellOthersHow, UrlReporter } from './url-reporter.ts';
 
 /** After a failure, the error has this long to appear before a write that nobody reads is abandoned. */
 const LAST_WORDS_MS = 200;

@@ -330,7 +330,7 @@ export function interrupted(): CommandError {
   );
 }
 
-/** A late answer can show that the silence of a machine is the user's mistake. That is reported even after a warning. */
+/** A late answer can show that the silence of a machine is the user's mistake. It is reported even after a warning. */
 function missOf({ id, mistake }: MachineStatus): string {
   return `${id} ${mistake}`;
 }

@@ -2,7 +2,8 @@ import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 
 /** Says what the user has moved, deleted or edited of a finished download: as a line, and as an event. A follower has its own report. */
-export function takenReport({ id, sha1, taken, following }: ContentStatus): { line: string; event: object } | undefined {
+export function takenReport(content: ContentStatus): { line: string; event: object } | undefined {
+  const { id, sha1, taken, following } = content;
   if (!taken || following) return undefined;
   const { count, files } = taken;
   const whys = new Set(files.map(({ why }) => why));

@@ -140,7 +140,9 @@ test('each link costs a few system calls, however long its target and its chain 
   syncBuiltinESMExports();
   const callCount = () => calls.reduce((sum, { mock }) => sum + mock.callCount(), 0);
   const applying = steps.applyTree({ ...root, tree: { ...root.tree, links } });
-  for (let before = 0; !applying.next().done; before = callCount()) assert.ok(callCount() - before < 10, 'a step is short');
+  for (let before = 0; !applying.next().done; before = callCount()) {
+    assert.ok(callCount() - before < 10, 'a step is short');
+  }
   assert.equal(listEntries(root.top).length, links.length + 1);
   assert.ok(callCount() > links.length && callCount() < 20 * links.length, `${callCount()} calls`);
   const before = callCount();

@@ -1,5 +1,5 @@
 // Recognises Swarmkeeper's own keys, tokens, backups and data folders. Other processes of the user may have other
-// options, so it also recognises them by their names, modes and contents.
+// options, so it also goes by the names, modes and contents of files.
 
 import { type BigIntStats, closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';

@@ -1,6 +1,8 @@
 // The one loop of an entry. It carries out commands in their order. While there is none, it runs the steps of the
 // entry's source, which bring the next version. A new command aborts the step and waits for its end, so only one piece
 // of work changes a path at a time. With nothing to do, the loop ends, and an idle entry costs no scope and no timer.
+//
+// Hashing must not hold up other commands. So a plain share hashes before its turn, and a resume after it.
 
 import type { ResumeOptions } from '../../peer/content/content-list.ts';
 import { SourceError } from '../../peer/disk/tree/source.ts';

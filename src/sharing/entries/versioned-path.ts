@@ -1,5 +1,8 @@
 // The present and the next version of a path. The next one arrives in a locked work folder, and is switched in once it
 // is complete. This file keeps that folder, `peer.db` and the list of contents in agreement.
+//
+// `onEdit` and `onReplaced` belong to the update, not to the entry, because the next command may choose others.
+// An unfinished download stays stopped while an update replaces it, and continues if the update is cancelled.
 
 import { join } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';

@@ -281,7 +281,7 @@ export class LocalPeer implements PeerControl {
     return this.#events.on(listener);
   }
 
-  /** Cancels hashing, tells the trackers, and makes all written data durable. */
+  /** Ends the callers' waits with CLOSED, cancels hashing, tells the trackers, and makes all written data durable. */
   close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;

@@ -1,5 +1,8 @@
 // Gives entries their lasting sources: a watched path, or a followed key. An entry has at most one. A new follower of a
 // path that has one waits in an entry without a place, and takes over once it knows its key.
+//
+// The stored source may lag behind the contents. So a start finds the content by its path, and a watcher shares once in
+// every run.
 
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { CodedError } from '../../runtime/coded-error.ts';

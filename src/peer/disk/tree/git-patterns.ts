@@ -1,5 +1,6 @@
 // Patterns in the syntax of `.gitignore`. The package `ignore` matches them, and this file adds what git does differently. Where a pattern
 // has two readings, a path is ignored if either ignores it: a missing file is named and can be added, a published one cannot be recalled.
+// Names and patterns are compared in Unicode's composed form, as git does on macOS.
 
 import ignore, { type Ignore } from 'ignore';
 

@@ -1,5 +1,6 @@
 // BEP 47 says that a link's target starts at the torrent's folder. But libtorrent 2.0 writes a target as the disk has it,
 // starting at the link's folder, and reads both forms. So the form that leads to something in the torrent counts here too.
+// It also drops the first slash of an absolute target. Such a link arrives as a broken link inside the folder.
 
 import type { TorrentEntries } from './torrent-entries.ts';
 

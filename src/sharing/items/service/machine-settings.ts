@@ -1,5 +1,7 @@
 // The name, the labels and the key of a running peer. Only this class changes them: it checks a change, saves it, and
 // then hands it to the peer's parts. An option or a variable overrules what is saved, and then no change is taken.
+// A rename keeps the machine's identity and its offers. A new key replaces everything that sends or receives offers, as
+// a restart would.
 
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { Queue } from '../../../runtime/queue.ts';

@@ -111,7 +111,7 @@ export class ItemFiles {
     return await Promise.all(rows);
   }
 
-  /** Lets a download hash the files with changes that it has not noticed, so that its status agrees with the listing. */
+  /** Lets a download hash the changed files that it has not noticed, so that its status agrees with the listing. */
   async #checkedConditions(indexes: readonly number[]): Promise<FileConditions> {
     const conditions = await this.#conditions(indexes);
     const { userModified, isShared } = this.#download;

@@ -65,7 +65,7 @@ export class Chaos {
 
   private fault(fault: Fault): void {
     const { random, timeline } = this.world;
-    // While a copied folder runs, its original must stay reachable. See "Duplicates" in the core's README.
+    // While a copied folder runs, its original must stay reachable, or the copy looks like a restart.
     if (this.machines.hasDoubles() || this.machines.isRecovering() || this.turningBack) return;
     const running = this.machines.processes();
     if (running.length === 0) return;

@@ -23,6 +23,10 @@ interface Remembered extends Acknowledged {
  * Disks can lose data: a data folder is restored from an older copy, a virtual machine returns to a snapshot, or a disk
  * confirms a write that it never made. The member itself cannot notice. So this member reminds it when it restarts (see
  * `Debt`).
+ *
+ * No acknowledged entry is lost while a member that remembers the acknowledgement is running, and restarting members
+ * can reach it. Otherwise restored members look intact: a majority of them continues from the newest copy that it has,
+ * even if another member has newer entries.
  */
 export class AcknowledgedByMembers {
   private readonly state: State;

@@ -51,7 +51,7 @@ export interface CoreOptions {
 
 /**
  * One member of a Raft group, without I/O: events go in and effects come out. It never uses a clock, a disk, the network or
- * randomness itself. The README explains how the concerns work together.
+ * randomness itself. The README lists its concerns, its rules, and what its host must do.
  *
  * @example
  *   const core = new Core({ cluster, self, stored, now: performance.now(), random: Math.random });

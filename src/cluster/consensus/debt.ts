@@ -8,6 +8,9 @@ import type { State } from './state.ts';
  * Its acknowledgements counted, so there may be committed entries that only one other member still has. With its old log it
  * could help to elect a master without them. So it votes and campaigns as if it still had what it acknowledged: only a log that
  * reaches as far is good enough. The debt ends when the master has brought its log up to that point.
+ *
+ * The member keeps its identity. A new one would need a majority without this member, and there is none if two of three
+ * disks went back.
  */
 export class Debt {
   /** The end of the log at the start of this run. */

@@ -15,6 +15,10 @@ import type { Roles, State } from './state.ts';
  *
  * A silent master may only be stalled. So a voter waits `graceMs` longer before it campaigns or grants a pre-vote, unless it learns
  * that the master is dead or has stepped down. The candidate that got its vote has the same grace, since it may have won.
+ *
+ * A candidate, or a member that has just voted for one, grants no pre-vote. Otherwise two survivors on a busy machine
+ * would keep interrupting each other's elections. After a proven death, the new master answers about three round trips
+ * and three syncs later.
  */
 export class Election {
   protected readonly state: State;

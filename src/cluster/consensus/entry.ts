@@ -3,6 +3,8 @@ import type { Membership } from './membership.ts';
 /**
  * One entry of the replicated log. `batch` contains proposed data, which the core does not read. `noop` is the first entry of a
  * master's term (rule 3). `membership` contains the complete membership that holds from this entry on.
+ *
+ * Indexes and terms are safe integers, which last 285 years at a million entries per second.
  */
 export interface Entry {
   /** 1, 2, 3, ... without gaps. */

@@ -102,6 +102,8 @@ const MOST_SIGHTED = 64;
  *
  * If the proposer never returns, an endorser would wait forever. So it takes a new identity, and the old one in the record
  * is never used again. If most members leave a cluster in this way, it never commits anything.
+ *
+ * From 2 N instances, two clusters can form. They never merge, because members drop the messages of other clusters.
  */
 export class Genesis {
   private readonly options: GenesisOptions;

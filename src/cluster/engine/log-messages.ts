@@ -10,7 +10,7 @@ import {
 } from '../replicated-log.ts';
 import type { Identity } from '../storage/log-store.ts';
 
-// Messages between the log thread and its clients; README.md lists them. Indexes are numbers, exact up to 2^53.
+// Messages between the log thread and its clients. Indexes are numbers, exact up to 2^53.
 
 /** Kinds of entries. State machines see only batches; the other kinds belong to the engine. */
 export const KIND_BATCH = 0;
@@ -54,8 +54,11 @@ export type ClientMessage =
       readonly inGroups: Grouping;
     }
   | { readonly type: 'regroup'; readonly inGroups: Grouping }
+  /** Deliver the entries up to `index` without waiting for their group. */
   | { readonly type: 'hurry'; readonly index: number }
+  /** The entries up to `index` are processed, so their credit is free again. */
   | { readonly type: 'acknowledge'; readonly index: number }
+  /** The entries up to `index` are durable in the tables. */
   | { readonly type: 'trimmable'; readonly index: number }
   | { readonly type: 'transfer'; readonly id: number }
   | { readonly type: 'remove'; readonly id: number; readonly member: MemberId }
@@ -98,6 +101,7 @@ export type ServerMessage =
       /** Pairs of a proposal's ID and the index at which it was committed. */
       readonly proposals: readonly number[];
     }
+  /** Proposals that are not in the log, or whose outcome is unknown. */
   | { readonly type: 'rejected'; readonly ids: readonly number[]; readonly reason: Rejection }
   | { readonly type: 'transferred'; readonly id: number; readonly problem: string | undefined }
   | { readonly type: 'removed'; readonly id: number; readonly refusal: Refusal | undefined }
@@ -108,7 +112,9 @@ export type ServerMessage =
   | { readonly type: 'message'; readonly from: MemberId; readonly message: Uint8Array }
   /** The subscriber continues after `index`, with the state machine in the file at `path`. */
   | { readonly type: 'restored'; readonly index: number; readonly path: string }
+  /** Copy the state machine to `path`, for a member that lacks the beginning of the log. */
   | { readonly type: 'snapshot-wanted'; readonly id: number; readonly path: string }
+  /** Storage has failed, or the subscription cannot be served. Nothing more is acknowledged. */
   | { readonly type: 'failed'; readonly code: string; readonly reason: string }
   | { readonly type: 'closed' };
 

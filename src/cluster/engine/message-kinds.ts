@@ -2,10 +2,11 @@ import type { Message } from '../consensus/messages.ts';
 
 /** Kinds of messages between members, for `MemberTransport.send`. */
 export const KIND_CONSENSUS = 1;
+/** The founding of a cluster, see ../raft/genesis-codec.ts. */
 export const KIND_GENESIS = 2;
-/** Messages between the clients of the log on different instances. */
+/** Messages between the clients of the log on different instances of one formed cluster. */
 export const KIND_CLIENT = 3;
-/** The sender's problems. */
+/** The sender's problems: on each connection, after each change, and every five seconds. */
 export const KIND_HEALTH = 4;
 /** The consensus message `reminder`. */
 export const KIND_REMINDER = 5;

@@ -19,6 +19,9 @@ import type { Registration } from './roster.ts';
 /**
  * Waits until the run of this instance that etcd knows has ended, and makes this run the latest one. That takes no time if both use the same
  * file, because its lock proves the end. Otherwise the data folder may be a copy, and only the end of the other run's lease proves it.
+ *
+ * So a copy replaces an original that is suspended or cut off for longer than its lease. The original stops when it
+ * reaches etcd again.
  * @throws {StorageError} IN_USE if the other run keeps renewing its lease
  */
 export async function awaitEarlierRun(client: EtcdClient, keys: Keys, file: MemberFile, logger: Logger): Promise<void> {

@@ -3,6 +3,8 @@ import { type EtcdClient, WRITING } from './etcd-client.ts';
 /**
  * This instance's lease in etcd, kept alive from start to stop. When this instance is the master, the master's key lives as long as the
  * lease, so etcd removes the key of a master that disappears. The lease never decides who may answer clients: see `Mastership`.
+ *
+ * Instances may have different election timeouts, because the time for which a master may answer is the same for all.
  */
 export class Lease {
   readonly #client: EtcdClient;

@@ -11,6 +11,9 @@ type RequestFilter = (request: IncomingMessage) => boolean;
 /**
  * Routes that are loaded and built for the first request. Their libraries cost more time and memory than the rest of a start, and many
  * processes never get a request. Requests wait meanwhile, and then reach the routes in the order in which they arrived.
+ *
+ * If the load fails, for example because an upgrade has overwritten the code, requests get status 503 with NOT_LOADED.
+ * While the server stops, they get 503 with CLOSED. Both replies close the connection.
  */
 export class LazyApp {
   readonly #load: () => Promise<App>;

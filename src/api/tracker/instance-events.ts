@@ -14,7 +14,11 @@ import { joinCommandOf } from './join-command.ts';
 import { KnownMembers } from './known-members.ts';
 import { Samples } from './samples.ts';
 
-/** Collects the events of the cluster and the activity of this instance, and sends both to connected pages. */
+/**
+ * Collects the events of the cluster and the activity of this instance, and sends both to connected pages.
+ *
+ * It takes samples even while no page is open, so that a new page can show the last five minutes.
+ */
 export class InstanceEvents {
   readonly #tracker: Tracker;
   readonly #https: HttpsHealth | undefined;

@@ -47,6 +47,8 @@ import { prepareWriting, type WriterStatements } from './writer-statements.ts';
  * stay in the order of the log, and so do all operations on a content that is forgotten or imported in between. All others commute.
  *
  * The caller opens the transaction.
+ *
+ * The cost is in the pages that are read, written and checkpointed. The calls into SQLite are about a seventh of it.
  */
 export class DatabaseWriter {
   readonly #db: DatabaseSync;

@@ -35,6 +35,9 @@ const HEXADECIMAL_KEY = /^[0-9a-f]{1,8}$/i;
 /**
  * Returns true for the clients that may be built on libtorrent 2: itself, qBittorrent from 4.4 on and Deluge 2. They choose a
  * random peer ID for each torrent. So if such an ID appears with two info-hashes, these belong to one hybrid torrent.
+ *
+ * libtorrent has done so since version 1.1.7 (`m_peer_id` in its src/torrent.cpp). With an older one, or with a
+ * fingerprint of all 20 bytes, all torrents of the client would be taken for one.
  */
 export function namesOneTorrent(peerId: string): boolean {
   return BUILT_ON_LIBTORRENT_2.test(peerId);

@@ -5,6 +5,8 @@ import { NO_TRAFFIC, nextTraffic, type Traffic } from './traffic.ts';
 
 /**
  * Asks for the counters of all members at each beat, unless the last question is still open.
+ *
+ * The instance collects the counters from its members, so the browser need not reach them.
  * @param beat undefined while the page is not connected
  * @param isPaused keeps the last counters
  */

@@ -241,6 +241,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
       },
     },
   },
+  /** Seeds seldom find it: it needs a restart, an election and two heartbeats within 50 ms of an idle cluster. */
   'restart-forgets-promise': {
     rule: 10,
     what: 'a restarted voter forgets the promise of its previous run',
@@ -252,6 +253,7 @@ export const BUGS: Readonly<Record<string, Bug>> = {
       },
     },
   },
+  /** Seeds seldom find it: it needs a distant master, a restart and a cut at the right moment. */
   'longer-promise-not-stored': {
     rule: 10,
     what: 'a restarted voter does not know that it promised a distant master more than usual',

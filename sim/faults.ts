@@ -39,22 +39,32 @@ export interface Scenario {
 }
 
 export type Fault =
+  /** The disk keeps none, all or a part of the current write. The others may not notice the closed connections. */
   | 'crash'
   | 'crash-all'
+  /** SIGSTOP: messages wait in the socket, and then arrive together, before or after the timer. */
   | 'pause'
   | 'partition'
   | 'one-way'
+  /** Cuts the network between two members only. */
   | 'link'
+  /** A restart within a few milliseconds. */
   | 'bounce'
   | 'isolate-master'
   | 'crash-master'
   | 'fsync-failure'
+  /** All disks are twenty times slower for a while. */
   | 'slow-disk'
+  /** One disk, often the master's, finishes no write for up to five seconds. */
   | 'frozen-disk'
+  /** A disk is lost, and the machine returns with a new identity. */
   | 'wipe'
+  /** A slave restarts with an earlier state of its disk. */
   | 'older-disk'
+  /** A second process starts from a copy of a running instance's data folder. */
   | 'copy'
   | 'transfer'
+  /** An administrator removes a random member, whether it is silent or not. */
   | 'remove';
 
 const KINDS: readonly Fault[] = [

@@ -1,4 +1,13 @@
-// Becomes dist/loader.js, and loads the chunks of dist/program.js in every thread. packaging/README.md says why Node's loader does not.
+// Becomes dist/loader.js, and loads the chunks of dist/program.js in every thread. Node's loader does not, because:
+//
+// - A running program loads code and starts threads long after its start. This loader keeps program.js open, so it
+//   still reads the old release after npm or dpkg has replaced the file. The pages and native code come from the new
+//   one.
+// - Node's compile cache saves a module before it runs, so each start compiles its functions again. This cache includes
+//   the functions that ran. It lies inside Node's, and is off if that is.
+// - Node needs about 0.4 ms for each file, and `get` loads more than a hundred chunks. An `import` of a built-in module
+//   also loads all its lazy parts. One file for each thread would need 15 to 25 MiB more, and eager compilation does
+//   not help.
 
 /** Where a chunk is in program.js. `start` counts the bytes after the first line, which is the table of all chunks. */
 export type ChunkPlace = readonly [start: number, bytes: number, line: number, crc: number];

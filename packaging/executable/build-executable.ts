@@ -22,6 +22,8 @@ export function buildExecutable(platform: Platform, output: string, scratch: str
     .filter(([source]) => source !== CHUNKS)
     .map(([source, path]) => ZipEntry.createSync(path, readFileSync(source), { method: 'zstd' }));
   writeFileSync(archive, Buffer.concat([...createZipArchiveSync(entries)]));
+  // No `useCodeCache`: it covers only loader.cjs, and `--version` took 92 ms of CPU time with it and 93 ms without. No
+  // `useSnapshot`: in Node 26.10 a snapshot cannot load `node:vfs`, and even one of only our built-in modules crashes.
   const settings = join(scratch, 'executable.json');
   writeFileSync(
     settings,

@@ -14,6 +14,7 @@ interface PlantedFault {
 
 /** Faults of kinds that the peer once had. They show that the simulation would find the next one. */
 export const FAULTS = {
+  /** Nothing handles an error during hashing. */
   'hashing-unguarded': {
     focus: { story: 'get', actions: ['disk error in recheck'] },
     edits: {
@@ -25,6 +26,7 @@ export const FAULTS = {
       ],
     },
   },
+  /** A resume claims the files although pieces are still unverified. */
   'claim-ends-hashing': {
     focus: { story: 'get', actions: ['pause around recheck'] },
     edits: {
@@ -42,6 +44,7 @@ export const FAULTS = {
       ],
     },
   },
+  /** A download that closes while it waits for the store still takes a thread. */
   'thread-after-close': {
     focus: { story: 'copies', actions: ['close overtakes'] },
     edits: {
@@ -56,6 +59,7 @@ export const FAULTS = {
       ],
     },
   },
+  /** The wait for a name begins after the peer has closed. */
   'wait-after-close': {
     focus: { story: 'follow', actions: ['ask and close'] },
     edits: {
@@ -68,24 +72,28 @@ export const FAULTS = {
       ],
     },
   },
+  /** A follower does not report the files that a switch has renamed, if the next version comes meanwhile. */
   'version-overtakes-switch': {
     focus: { story: 'follow', actions: ['version overtakes'] },
     edits: {
       'sharing/follow/follower.ts': [{ right: 'renamed.length > 0 && !this.#hasArrived(overtaken!)', wrong: 'false' }],
     },
   },
+  /** A machine ignores the sender's proof for another source folder. */
   'key-of-the-folder': {
     focus: { story: 'nightly', actions: ['rename the source'] },
     edits: {
       'sharing/send/arrival.ts': [{ right: '{ ...offered, proven }', wrong: 'offered' }],
     },
   },
+  /** A shared file that the peer has restored counts as a download. */
   'original-deleted': {
     focus: { story: 'original', actions: ['save over it'] },
     edits: {
       'peer/store/ownership/originals.ts': [{ right: "() => sharedAs === 'originals'", wrong: '() => false' }],
     },
   },
+  /** Repeating `get URL` without `--share` lists the file as private, and keeps sharing it. */
   'private-stays-shared': {
     focus: { story: 'url', actions: ['get in private'] },
     edits: {
@@ -97,6 +105,7 @@ export const FAULTS = {
       ],
     },
   },
+  /** A machine reports success for the same bytes in another folder. */
   'copy-elsewhere-counts': {
     focus: { story: 'twins', actions: ['trial and release'] },
     edits: {
@@ -105,6 +114,7 @@ export const FAULTS = {
       ],
     },
   },
+  /** Undoing an interrupted version makes the receiver forget the present one. */
   'undo-loses-folder': {
     focus: { story: 'nightly', actions: ['interrupt and undo'] },
     edits: {
@@ -116,6 +126,7 @@ export const FAULTS = {
       ],
     },
   },
+  /** A path takes over the recipients of an equal one. */
   'equal-folders-merge': {
     focus: FOCUSES['equal-folders'],
     check: 'wrong-recipient',
@@ -127,12 +138,14 @@ export const FAULTS = {
       'sharing/items/share/previews/send-plan.ts': [{ right: 'entryId === entry.id', wrong: 'true' }],
     },
   },
+  /** Sharing a path ends the share of an equal one. */
   'twin-ends-share': {
     focus: FOCUSES['shared-twin'],
     edits: {
       'sharing/entries/share-path.ts': [{ right: "if (verdict === 'serve') await twins.addOpen(listed);", wrong: '' }],
     },
   },
+  /** `--update` discards the files of a folder that was sent without it. */
   'update-deletes-other-folder': {
     focus: FOCUSES['other-folder'],
     check: 'lost-file',
@@ -140,6 +153,7 @@ export const FAULTS = {
       'sharing/send/replaced-folder.ts': [{ right: 'if (wasUpdate)', wrong: 'if (true)' }],
     },
   },
+  /** Folders of one name sign with the same key. */
   'update-reaches-followers': {
     focus: FOCUSES.follower,
     check: 'foreign-version',
@@ -155,6 +169,7 @@ export const FAULTS = {
       ],
     },
   },
+  /** A tile or a correction goes to whichever machine has the address. */
   'address-is-the-machine': {
     focus: FOCUSES['old-address'],
     check: 'wrong-recipient',
@@ -164,12 +179,14 @@ export const FAULTS = {
       ],
     },
   },
+  /** After a change of the sender's name, one more recipient ends the delivery to the others. */
   'rename-ends-delivery': {
     focus: FOCUSES['renamed-sender'],
     edits: {
       'sharing/items/share/start-share.ts': [{ right: 'continued?.sent', wrong: 'undefined' }],
     },
   },
+  /** A repeated command does not resume after a full disk. */
   'first-delivery-stays-stopped': {
     focus: FOCUSES['full-disk'],
     edits: {

@@ -19,7 +19,25 @@ export type EntryActionName = keyof (Nightly['actions'] &
   RepeatedUrl['actions'] &
   Recipients['actions']);
 
-/** @param only the names of the actions to use; by default the seed chooses some @throws {Violation} */
+/**
+ * Any peer may close, be killed or lose power during a step. A command may then fail, but it must claim nothing false.
+ * Beyond the checks of all stories, these must hold:
+ *
+ * - `false-success`: `--update` counts a machine only if it names its path, and that path has the files. `get
+ *   --update`, `get URL` and `share` are judged by their own paths too.
+ * - `no-update`, `second-copy`: the sender updates the first copy, unless the receiver has moved or removed it.
+ * - `foreign-update`: no other sender does, even after delivering the same bytes.
+ * - `late-refusal`, `wrong-cause`: an impossible update fails before a byte of it is uploaded, unless it must compare
+ *   unlisted files. It names the cause.
+ * - `not-private`: a stranger who knows the sha1 and the address gets nothing that the list calls private.
+ * - `second-row`: a repeated command adds no row.
+ * - `lost-original`: no removal deletes a file that the user has shared, even if it was a download first.
+ * - `refusal`: a refused command changes neither the list nor a file.
+ * - `cancelled`: a delivery to one more machine leaves the open one in force.
+ *
+ * @param only the names of the actions to use; by default the seed chooses some
+ * @throws {Violation}
+ */
 export async function playEntryStory(room: Room, name: EntryStoryName, only?: readonly string[]): Promise<void> {
   const { world } = room;
   const { random } = world;

@@ -32,6 +32,10 @@ export function entryAt(program: Program, path: string): Row | undefined {
   return undefined;
 }
 
+/**
+ * A peer lists each sha1 once, so a path that was moved away may leave the list when another one has its bytes. A path
+ * among the `copies` of a row counts as listed.
+ */
 export class EntryCheck {
   readonly #program: Program;
   /** By the IDs. */

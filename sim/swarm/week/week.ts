@@ -13,6 +13,16 @@ const PATIENCE_MS = 120_000;
 const NOTICED_MS = 20_000;
 const EXPIRY_MS = 8 * 24 * 3_600_000;
 
+/**
+ * Delivers a changing path on seven nights. Each day, the sender and most machines stop or lose power, and some stay
+ * off for days. A day is short; only the eight days until an expiry pass in full, with all machines off. It checks:
+ *
+ * - `false-claim`: a machine that the sender counts has exactly the delivered files, at the same path.
+ * - `lost-machine`: the sender always counts every machine, and each one once.
+ * - `unfinished`, `behind`: once all machines have returned, the delivery ends, and all have the last version.
+ * - `after-the-end`: an expired delivery reaches nobody, and a complete private one reaches no new machine of the
+ *   label.
+ */
 export async function simulateWeek(options: WeekOptions, print?: (line: string) => void): Promise<WeekOutcome> {
   const world = new World(options.seed, print);
   const farm = new Farm(world, options);

@@ -17,6 +17,21 @@ import { Seats, type Target } from './seats.ts';
 /** An open delivery reaches a machine within this time. */
 const OFFERED_MS = 4_000;
 
+/**
+ * - `wrong-recipient`: after each step, no machine has private bytes that were not meant for it, in any file of its
+ *   disk.
+ * - `lost-file`: after each step, each file of a received version is visible, unless a later `--update` of that item
+ *   removed it.
+ * - `undelivered`: each named machine gets the files, also after it was off or has moved. After a full disk, one
+ *   repeated command is enough.
+ * - `refused`: a command or a correction fails only during a restart, or on a full disk. Until the command is repeated,
+ *   the pages may then refuse to guess its options.
+ * - `twin-unserved`: a shared path is still served after an equal one has changed or was removed.
+ * - `foreign-version`, `behind`: a follower gets the versions of its folder, and of no other.
+ *
+ * The first two checks recognize a file by its bytes. So `wrong-recipient` misses a second copy of bytes that a machine
+ * may have.
+ */
 export class Recipients implements EntryStory {
   /** Most actions give several commands. */
   readonly lengths = [1, 2, 3, 5];

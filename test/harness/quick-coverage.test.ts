@@ -18,6 +18,7 @@ const COMPONENTS = {
   ],
   'Master Consensus System': [TRANSCRIPTS],
   'Slave Consensus System': [TRANSCRIPTS],
+  'DB Fault Tolerance System (master and slave)': ['src/tracker/db-manager/tables/database-follower.test.ts'],
   'Master Election System': [TRANSCRIPTS],
   'Cluster Fault Tolerance System': ['src/cluster/fault-tolerance/failure-detector.test.ts'],
   'Peer Info Requester': ['src/peer/discovery/content-presence.test.ts', REAL_PROCESSES],

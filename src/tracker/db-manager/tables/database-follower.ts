@@ -40,7 +40,10 @@ interface Waiter {
   readonly isOptional?: true;
 }
 
-/** Applies the log to the tables at the pace of pace.ts, or immediately for `flush`. Waits while another program locks them. */
+/**
+ * The tables' side of the DB Fault Tolerance System: applies the log to the tables, and makes and installs snapshots.
+ * It writes at the pace of pace.ts, or immediately for `flush`, and waits while another program locks the tables.
+ */
 export class DatabaseFollower {
   readonly #db: TrackerDatabase;
   readonly #progress: TablesProgress;

@@ -13,6 +13,9 @@ import { LockWatch } from './lock-watch.ts';
 import { TablesAnswers } from './tables-answers.ts';
 
 // The thread that writes the tables: follows the log, and gives way to the threads that serve.
+//
+// The DB Fault Tolerance System comes together here: the DB Manager (`TrackerDatabase`) subscribes to the log, which
+// the Master or Slave Consensus System replicates (src/cluster/consensus/). The code is the same in both roles.
 
 lowerThreadPriority();
 keepCompiledCode();

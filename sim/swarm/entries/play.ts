@@ -23,8 +23,8 @@ export type EntryActionName = keyof (Nightly['actions'] &
  * Any peer may close, be killed or lose power during a step. A command may then fail, but it must claim nothing false.
  * Beyond the checks of all stories, these must hold:
  *
- * - `false-success`: `--update` counts a machine only if it names its path, and that path has the files. `get
- *   --update`, `get URL` and `share` are judged by their own paths too.
+ * - `false-success`: `--update` counts a machine only if it names its path, and that path has the files.
+ *   `get --update`, `get URL` and `share` are judged by their own paths too.
  * - `no-update`, `second-copy`: the sender updates the first copy, unless the receiver has moved or removed it.
  * - `foreign-update`: no other sender does, even after delivering the same bytes.
  * - `late-refusal`, `wrong-cause`: an impossible update fails before a byte of it is uploaded, unless it must compare

@@ -18,6 +18,8 @@ import { Seats, type Target } from './seats.ts';
 const OFFERED_MS = 4_000;
 
 /**
+ * Its checks:
+ *
  * - `wrong-recipient`: after each step, no machine has private bytes that were not meant for it, in any file of its
  *   disk.
  * - `lost-file`: after each step, each file of a received version is visible, unless a later `--update` of that item

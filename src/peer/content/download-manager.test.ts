@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
-import { CHECKS_UNDER_WAY } from '../swarm/doubtful-pieces.ts';
+import { CHECKS_UNDER_WAY } from '../swarm/unverified-pieces.ts';
 import {
   AS_FAST_AS_POSSIBLE,
   assertFiles,

@@ -3,7 +3,7 @@ import type { Timer } from '../../runtime/clock.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { DownloadStatus } from './download-status.ts';
-import { LEAST_MEASURED_BYTES, Offers } from './exchange/offers.ts';
+import { LEAST_MEASURED_BYTES, Offers } from './exchange/assignments.ts';
 import type { JobSize } from './job-size.ts';
 import { type Demand, OFFERS } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';

@@ -10,19 +10,19 @@ import type { SpeedMeter } from './exchange/speed-meter.ts';
 import { FirstCopy } from './first-copy.ts';
 import { type JobOwner, JobSize } from './job-size.ts';
 import type { Judge } from './judge.ts';
-import type { PartialOffer } from './partial/partial-offer.ts';
+import type { PartialOffer } from './partial/partial-upload.ts';
 import type { GapFiller } from './partial/partial-source.ts';
 import { PartialSources } from './partial/partial-sources.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
-import { PieceNews } from './piece-news.ts';
+import { PieceNews } from './have-sender.ts';
 import { RequestPlanner } from './request-planner.ts';
 import { type DemandOwner, SeederDemand } from './seeder-demand.ts';
 import { EXCHANGE_NUMBERS, OFFERS, parseDemand } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
 import { UploadSlots } from './upload-slots.ts';
 import { type UploadedContent, Uploader } from './uploader.ts';
-import { AirSparing } from './wireless/air-sparing.ts';
+import { AirSparing } from './wireless/wired-preference.ts';
 
 /** See `Connections`. */
 interface ExchangeOwner extends DemandOwner, JobOwner {

@@ -11,7 +11,7 @@ import type { PeerNumber } from './picking/active-piece.ts';
 import { LONG_SECONDS, type PickFor } from './picking/piece-picker.ts';
 import type { SeederDemand } from './seeder-demand.ts';
 import { SLOW_BLOCK_MS } from './session/block-arrival.ts';
-import type { AirSparing } from './wireless/air-sparing.ts';
+import type { AirSparing } from './wireless/wired-preference.ts';
 
 /** A peer that has had no blocks of its own to send for this long may be asked for those that slower peers still owe us. */
 export const STARVING_MS = 2_000;

@@ -8,7 +8,7 @@ import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import { type Demand, encodeDemand, OFFERS } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
-import type { AirSparing } from './wireless/air-sparing.ts';
+import type { AirSparing } from './wireless/wired-preference.ts';
 
 /** The other sources are judged at this interval. */
 export const PERIOD_MS = 250;

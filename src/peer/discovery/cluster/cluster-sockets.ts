@@ -6,7 +6,7 @@ import { encodeServiceQuery } from '../../../net/discovery/service-discovery.ts'
 import { ServiceResolver } from '../../../net/discovery/service-resolver.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { mayAdvertise } from '../../base/named-by-strangers.ts';
-import type { Lookout } from '../local/lookout.ts';
+import type { Lookout } from '../local/shared-search.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { ANY_HOST, type OnDatagram, type RequestSocket } from '../network/request-socket.ts';
 import { addressesOf } from '../trackers/tracker-address.ts';

@@ -8,7 +8,7 @@ import type { Blockage } from './blockage.ts';
 import { FirewallCheck } from './firewall-check.ts';
 import { listNearby, type NearbyList, serveList } from './lists.ts';
 import { LocalDiscovery } from './local-discovery.ts';
-import { Lookout } from './lookout.ts';
+import { Lookout } from './shared-search.ts';
 import { Meetings } from './meetings.ts';
 import { Names } from './names.ts';
 import { learnName, type OwnContent, OwnContents } from './own-contents.ts';

@@ -10,7 +10,7 @@ import {
   OVERDUE,
   PROMPT_MS,
   RUNS,
-} from './offers.ts';
+} from './assignments.ts';
 
 const PIECE = 32 * 1024;
 const RUN = FIRST_WINDOW_BYTES / RUNS / PIECE;

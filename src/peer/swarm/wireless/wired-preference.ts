@@ -5,7 +5,7 @@ import type { DownloadStatus } from '../download-status.ts';
 import type { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { PeerSession } from '../session/peer-session.ts';
-import { AirTrials } from './air-trials.ts';
+import { AirTrials } from './wireless-trials.ts';
 
 /** A wired neighbour that has just run out of pieces will soon have more. */
 const SUPPLIED_MS = 1_000;

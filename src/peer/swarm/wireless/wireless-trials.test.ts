@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { AirTrials } from './air-trials.ts';
+import { AirTrials } from './wireless-trials.ts';
 
 const STEP_MS = 10;
 

@@ -43,7 +43,7 @@ export const extendedMessages: Target = {
     const data = exactBytes(random, Math.min(16_384, bytes));
     return random.pick([
       () => encode(spoil(handshake, random)),
-      () => encodeDemand(random.pick(['nothing', 'offers', 'everything'])),
+      () => encodeDemand(random.pick(['nothing', 'assigned', 'everything'])),
       () => encode(spoil(exchange, random)),
       () => encodeMetadataMessage({ type: 'data', piece: 0, totalBytes: bytes, data }),
       () => encodeMetadataMessage({ type: random.pick(['request', 'reject']), piece: random.integer(0, 1_100) }),

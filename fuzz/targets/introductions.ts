@@ -30,7 +30,7 @@ export const introductions: Target = {
     const message = parseIntroduction(input);
     if (!message) return;
     assert.ok(message.peers.length <= MAX_NAMED_PEERS);
-    for (const { host } of new IntroductionReceiver('198.51.100.1').hear(0, message)) {
+    for (const { host } of new IntroductionReceiver('198.51.100.1').receive(0, message)) {
       assert.equal(addressKind(host), 'public');
     }
   },

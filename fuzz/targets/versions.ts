@@ -82,6 +82,6 @@ function checkVersion(bytes: Uint8Array): void {
       GENUINE.find(({ number }) => number === genuine.number),
     );
   const content = new ContentVersion(GENUINE[0].sha1, {});
-  content.recall(bytes, true);
+  content.restore(bytes, true);
   assert.ok(content.current === undefined || content.current.sha1 === GENUINE[0].sha1);
 }

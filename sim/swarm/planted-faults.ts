@@ -33,14 +33,14 @@ export const FAULTS = {
       'peer/content/next-state.ts': [
         {
           right: "state.name !== 'hashing' && needsHashing(desired, download)",
-          wrong: "state.name !== 'hashing' && (desired.doubtsAll || desired.doubted)",
+          wrong: "state.name !== 'hashing' && (desired.allUnverified || desired.unverifiedPieces)",
         },
         {
           right: "{ name: 'hashing' }, because: state.name === 'opening'",
           wrong: "{ name: state.name === 'paused' ? 'claiming' : 'hashing' }, because: state.name === 'opening'",
         },
-        { right: '{ picker, manifest }: Download, shown', wrong: '{ picker, manifest, doubtful }: Download, shown' },
-        { right: 'if (!picker.isDone || ', wrong: 'if (!picker.isDone || doubtful.pieces.count > 0 || ' },
+        { right: '{ picker, manifest }: Download, shown', wrong: '{ picker, manifest, unverified }: Download, shown' },
+        { right: 'if (!picker.isDone || ', wrong: 'if (!picker.isDone || unverified.pieces.count > 0 || ' },
       ],
     },
   },

@@ -46,7 +46,7 @@ export interface PublishedContent {
 /** What all contents of a peer use to find other peers, and to be found. */
 export interface PeerSources extends AnnounceTargets {
   readonly guard?: PrivacyGuard | undefined;
-  /** Without it, contents are offered in all networks. */
+  /** Without it, contents are announced in all networks. */
   readonly networks?: Pick<PresentNetworks, 'audience'> | undefined;
   /** True if the user has named the instances of the cluster. They then count like a content's own trackers. */
   readonly isTrackerNamed?: boolean | undefined;
@@ -120,7 +120,7 @@ export class ContentAnnounces {
     this.#apply();
   }
 
-  /** Tells the trackers immediately that there is news. */
+  /** Tells the trackers immediately that something has changed. */
   changed(): void {
     this.#presence.announcing?.changed();
   }

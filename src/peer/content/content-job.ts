@@ -1,5 +1,5 @@
-// The database has the torrent and the files of a content. Its job is the rest that the next run needs, and its entry
-// stores that.
+// The database has the torrent and the files of a content. Its job is everything else that the next run needs. The
+// `ContentOwner` stores it as JSON, so its keys must not change.
 
 import { formatMagnet, type LinkUrls } from '../../bittorrent/magnet.ts';
 import type { PeerContentOptions, PreviewMode } from './content-options.ts';
@@ -11,7 +11,7 @@ export interface ContentJob {
   readonly preview?: PreviewMode | undefined;
   /** The key that the user has named for an unfinished download. */
   readonly publisher?: string | undefined;
-  /** A paused content of `send` may have nothing but this job, until its sender offers it again. */
+  /** A paused sent content may have nothing but this job, until the caller adds it again with its secret. */
   readonly isSent?: boolean | undefined;
   /** Until it has a torrent file. */
   readonly link?: SavedLink | undefined;
@@ -24,9 +24,9 @@ interface SavedLink extends Pick<PeerContentOptions, 'folder' | 'saveAs' | 'offe
   readonly magnet: string;
 }
 
-/** The list of entries, as the list of contents sees it. */
+/** What `ContentList` needs from the layer above it. */
 export interface ContentOwner {
-  /** A content was added or removed, or may have learned its place. This comes before any listener hears of it. */
+  /** A content was added or removed, or may have learned its place. This is called before any listener. */
   contentChanged(sha1: string): void;
   /** By sha1. */
   contentJobs(): Map<string, ContentJob>;
@@ -47,7 +47,7 @@ export function jobOf(content: PeerContent): ContentJob | undefined {
     torrentUrls,
   } = content.download ? NOTHING_PENDING : content.wanted;
   if (update) return { isPaused, publisher, update };
-  // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
+  // As a magnet link, a sent content would be announced after a restart. The caller must add it again instead.
   if (content.download || content.sent || content.isStaged || metainfo)
     return isPaused || publisher !== undefined ? { isPaused, preview, publisher } : undefined;
   const magnet = formatMagnet({ infoHash, trackers: tiers.flat(), peers: [], ...(name !== undefined && { name }) });

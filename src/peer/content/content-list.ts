@@ -1,4 +1,4 @@
-// Higher layers add, pause and remove contents here. The list announces them, and tells their entries and the listeners.
+// Higher layers add, pause and remove contents here. The list announces them, and notifies its owner and listeners.
 
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
@@ -50,8 +50,8 @@ export class ContentList {
   readonly #handOvers = new Set<string>();
   /** The removals under way, by sha1. */
   readonly #removals = new Map<string, Promise<void>>();
-  /** Sent contents that the user has paused in an earlier run, and that have not been offered again. */
-  readonly #pausedDeliveries = new Set<string>();
+  /** Sent contents that the user has paused in an earlier run, and that have not been added again. */
+  readonly #pausedSentContents = new Set<string>();
   /** Owns removals, and the farewells of retired contents. */
   readonly #scope: Scope;
   #owner: ContentOwner | undefined;
@@ -115,8 +115,8 @@ export class ContentList {
     await Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
     await resume();
     this.#savesJobs = true;
-    for (const [sha1, { isSent }] of savedJobs) if (isSent && !this.get(sha1)) this.#pausedDeliveries.add(sha1);
-    const others = savedJobs.keys().filter((sha1) => !this.#pausedDeliveries.has(sha1));
+    for (const [sha1, { isSent }] of savedJobs) if (isSent && !this.get(sha1)) this.#pausedSentContents.add(sha1);
+    const others = savedJobs.keys().filter((sha1) => !this.#pausedSentContents.has(sha1));
     await Promise.all(others.map((sha1) => this.#save(sha1).catch(() => {})));
     restored.resolve();
   }
@@ -125,9 +125,9 @@ export class ContentList {
   async add(options: PeerContentOptions, start?: StartMode, onFailure?: 'pause'): Promise<PeerContent> {
     if (this.#scope.isClosed) throw toStoreError();
     const sha1 = formatInfoHash(options.infoHash);
-    const wasPaused = this.#pausedDeliveries.delete(sha1);
+    const wasPaused = this.#pausedSentContents.delete(sha1);
     const entering = this.#manager.enter(options, this.#sources, wasPaused ? 'paused' : start, onFailure);
-    // So the row of its entry is written before its own rows.
+    // This lets the owner write its record before the content's own rows are written.
     this.#owner?.contentChanged(sha1);
     try {
       const content = await entering;
@@ -171,7 +171,7 @@ export class ContentList {
     const content = this.get(sha1);
     if (content?.download) return { version: content.version, versionDispute: content.versionDispute };
     const known = new ContentVersion(sha1, {});
-    known.recall(await this.#manager.storage.version(sha1), true);
+    known.restore(await this.#manager.storage.version(sha1), true);
     return { version: known.current, versionDispute: known.dispute };
   }
 
@@ -197,7 +197,7 @@ export class ContentList {
   }
 
   /**
-   * Takes a content out of the list, but not out of the database. Listeners hear of it at the next `tell`.
+   * Takes a content out of the list, but not out of the database. Listeners are notified at the next `tell`.
    * @param mayReturn true if the same sha1 may be announced soon, which its farewell to the trackers must not overtake
    */
   async retire(content: PeerContent, mayReturn: boolean): Promise<void> {
@@ -249,7 +249,7 @@ export class ContentList {
     });
   }
 
-  /** Runs a task that takes a content out of the list and puts it back. Listeners hear only of the outcome. */
+  /** Runs a task that takes a content out of the list and puts it back. Listeners see only the outcome. */
   replacing<Result>(sha1: string, task: () => Promise<Result>): Promise<Result> {
     return this.#replacing.run(sha1, task).finally(() => this.tell(sha1));
   }

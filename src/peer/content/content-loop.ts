@@ -25,7 +25,7 @@ interface RunningStep {
  * If these steps fail, the commands that wait for them fail too. After the others, the content's reason tells the user
  * what to do.
  */
-const REJECTING_STEPS: ReadonlySet<StepName> = new Set(['open', 'choose', 'doubt', 'hash', 'verify']);
+const REJECTING_STEPS: ReadonlySet<StepName> = new Set(['open', 'choose', 'mark', 'hash', 'verify']);
 /** Any failure of these may affect pieces that were verified before. */
 const WRITING_STEPS: ReadonlySet<StepName> = new Set(['claim', 'finish', 'verify']);
 
@@ -97,8 +97,8 @@ export class ContentLoop {
 
   /** Notes that the files could not be read or written. Call `update` next. */
   noteFailure(error: StoreError): void {
-    // An update reads unchanged files where they are, and the user may edit them at any time.
-    if (error.code === 'LOST_PIECES') this.desired.doubt(error.pieces);
+    // A staged download reads unchanged files where they are, and the user may edit them at any time.
+    if (error.code === 'LOST_PIECES') this.desired.markUnverified(error.pieces);
     else {
       this.desired.distrust(error);
       this.#stopFor(error);
@@ -141,9 +141,9 @@ export class ContentLoop {
     const { desired } = this;
     const { download } = this.#content;
     if (!download) return false;
-    const { doubted } = desired;
-    desired.doubted = undefined;
-    if (doubted) download.doubt(doubted);
+    const { unverifiedPieces } = desired;
+    desired.unverifiedPieces = undefined;
+    if (unverifiedPieces) download.markUnverified(unverifiedPieces);
     return this.#begin(choreOf(this.#state, desired, download));
   }
 

@@ -45,13 +45,13 @@ export interface AddOptions {
   readonly saveAs?: string | undefined;
   /** The sha1 of an earlier version. Its file list and its manifest are the base for differences. */
   readonly replaces?: string | undefined;
-  /** For an update: called when the torrent is known, before the store opens it. */
+  /** Is called when the torrent is known, before the store opens it. The caller can stage the download then. */
   readonly beforeOpening?: ((metainfo: Uint8Array) => Promise<void>) | undefined;
 }
 
-/** How a command wants a content to be offered to neighbours. Its entry decides, and stores it. */
+/** Where the caller wants a content to be visible. The owner decides, and calls `PeerContent.setAudience`. */
 export interface AskedOffering {
-  /** For an entry that has none yet. Default: those that the machine is in. */
+  /** Used if the owner has stored none yet. Default: the networks that this machine is in. */
   readonly networks?: NetworkIds | undefined;
   /** True if it comes from a torrent file or a magnet link. See `AnnouncedContent`. */
   readonly isUnlisted?: boolean | undefined;
@@ -63,20 +63,25 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   readonly infoHash: Uint8Array;
   /** A torrent file. If omitted, it is fetched from peers. */
   readonly metainfo?: Uint8Array | undefined;
-  /** That of its entry, if that is known before its files are open. With another folder, it holds afterwards too. */
+  /**
+   * Where the owner wants it, if that is known before its files are open. If this is not in `folder`, it also holds
+   * afterwards.
+   */
   readonly place?: Place | undefined;
-  /** With `beforeOpening`: how the next run begins the update again, if the files are not open by then. */
+  /**
+   * With `beforeOpening`: what the caller needs to add it again after a restart. It is saved until the files are open.
+   */
   readonly pendingUpdate?: object | undefined;
   /** Its name and its size in bytes, if known without a torrent file. */
   readonly name?: string | undefined;
   readonly size?: number | undefined;
   /** For a content from an offer. If its torrent file says something else, no file is opened. */
   readonly offered?: OfferedAs | undefined;
-  /** True if a stranger has named it, and no user has agreed. See `PeerContent.listLimits`. */
+  /** True if the user has not asked for it. See `PeerContent.listLimits`. */
   readonly isUnsolicited?: boolean | undefined;
-  /** For a content that another machine sends to this one. Its torrent file must have the same secret. */
+  /** For a sent content, whose connections must prove a key. Its torrent file must have the same secret. */
   readonly sent?: Sent | undefined;
-  /** Peers that have just named this version. They are asked alone at first; see `GivenNeighbours`. */
+  /** Peers that are known to have it, or to want it. They are asked alone at first; see `GivenNeighbours`. */
   readonly neighbours?: readonly KnownPeer[] | undefined;
   /** Trackers from a magnet link. */
   readonly trackers?: readonly string[] | undefined;

@@ -2,7 +2,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { hiddenInfoHash } from '../base/encryption/mse-keys.ts';
 import type { PeerContent } from './peer-content.ts';
 
-/** Finds the contents whose status may have changed, without looking at the idle ones. */
+/** Finds the contents whose status may have changed, without visiting the idle ones. */
 export interface ContentWatch {
   /** Returns the sha1s of those that were added, removed or active since the last call. */
   take(): Set<string>;
@@ -17,7 +17,7 @@ export class ContentRegistry {
   /** The contents that the user shares, by their path. */
   readonly #shared = new Map<string, Set<PeerContent>>();
   readonly #active = new Set<PeerContent>();
-  /** For each `ContentWatch`, the sha1s that have left `#active` since it last looked. */
+  /** For each `ContentWatch`, the sha1s that have left `#active` since it last polled. */
   readonly #watches = new Set<Set<string>>();
 
   get all(): PeerContent[] {

@@ -6,7 +6,7 @@ export type ContentState = 'metadata' | DownloadState;
 /** A download that ends stays connected to its peers. A content that was complete at its start has none yet. */
 type ShownAtTheEnd = 'checking' | 'downloading';
 
-/** It stays in these states until the user, or the source of its entry, tries again. */
+/** It stays in these states until the user or the caller tries again. */
 export type Obstacle =
   | { readonly name: 'failed'; readonly problem: Problem }
   /** The user has moved or deleted all files of a finished download. */
@@ -37,7 +37,7 @@ export type LoopState =
   /** It seeds next, unless more files or another manifest have become wanted. */
   | { readonly name: 'finished'; readonly shown: ShownAtTheEnd; readonly appliedManifest: string | undefined }
   | { readonly name: 'seeding' }
-  /** It seeds, and looks for files that have changed. */
+  /** It seeds, and checks its files for changes. */
   | { readonly name: 'verifying' }
   | { readonly name: 'paused' }
   | Obstacle

@@ -9,14 +9,14 @@ import { isStopped, type LoopState, shownState } from './content-state.ts';
 import type { DesiredState } from './desired-state.ts';
 import { type ContentFacts, ending, type Transition } from './next-state.ts';
 
-export type StepName = 'search' | 'open' | 'choose' | 'doubt' | 'hash' | 'claim' | 'finish' | 'verify';
+export type StepName = 'search' | 'open' | 'choose' | 'mark' | 'hash' | 'claim' | 'finish' | 'verify';
 
 export interface Step {
   readonly name: StepName;
   run(signal: AbortSignal): Promise<Transition | undefined> | Promise<void>;
 }
 
-/** Each try may look at all files of a folder, over the network. */
+/** Each try may stat all files of a folder, over the network. */
 const OPEN_FILE_RETRY = { firstMs: 1_000, longestMs: 10_000 };
 
 export interface SteppedContent extends ContentFacts {
@@ -30,8 +30,8 @@ export interface SteppedContent extends ContentFacts {
 /** Returns a step that is due in any state, because it stores what is wanted. */
 export function choreOf(state: LoopState, desired: DesiredState, download: Download): Step | undefined {
   if (desired.choice) return { name: 'choose', run: () => choose(state, desired, download) };
-  const doubtsAll = desired.doubtsAll === 'now' || (desired.doubtsAll !== undefined && !isStopped(state));
-  if (doubtsAll) return { name: 'doubt', run: () => doubtAll(desired, download) };
+  const allUnverified = desired.allUnverified === 'now' || (desired.allUnverified !== undefined && !isStopped(state));
+  if (allUnverified) return { name: 'mark', run: () => markAllUnverified(desired, download) };
   return undefined;
 }
 
@@ -62,7 +62,7 @@ async function open(content: SteppedContent, desired: DesiredState): Promise<Tra
   await content.openFiles();
   const { download } = content;
   // A paused download makes no claim, so its edits would look like missing data.
-  if (desired.mode === 'paused' && download?.doubtful.pieces.count === 0 && !download.hasWantedPieces) {
+  if (desired.mode === 'paused' && download?.unverified.pieces.count === 0 && !download.hasWantedPieces) {
     await download.files.recallUserModified();
   }
   if (!download?.wasSettled || download.version.awaitedKey !== undefined) return undefined;
@@ -87,17 +87,17 @@ async function choose(state: LoopState, desired: DesiredState, download: Downloa
   return isComplete && needsMore ? { to: { name: 'claiming' }, because: 'more files are wanted' } : undefined;
 }
 
-async function doubtAll(desired: DesiredState, download: Download): Promise<void> {
+async function markAllUnverified(desired: DesiredState, download: Download): Promise<void> {
   // If this fails, the content stops.
-  desired.doubtsAll = 'at the resume';
-  await download.doubtAll();
-  desired.doubtsAll = undefined;
+  desired.allUnverified = 'at the resume';
+  await download.markAllUnverified();
+  desired.allUnverified = undefined;
 }
 
 async function claim(desired: DesiredState, download: Download): Promise<Transition | undefined> {
   await claimAgain(desired, download);
   if (download.files.areGone) {
-    desired.doubtsAll ??= 'at the resume';
+    desired.allUnverified ??= 'at the resume';
     desired.obstacle ??= { name: 'gone' };
     return undefined;
   }
@@ -125,14 +125,14 @@ async function finish(
   desired.wantsManifest = false;
   const appliedManifest = download.manifest.hash;
   try {
-    desired.doubt(await download.files.finish());
+    desired.markUnverified(await download.files.finish());
   } catch (error) {
     const { code, message } = error as StoreError;
     if (code === 'FILE_OPEN') {
       const again = { message, tries: (openFile?.tries ?? 0) + 1 };
       return { to: { name: 'finishing', shown: 'downloading', openFile: again }, because: message };
     }
-    // An update refuses to switch without its manifest. That is a failure only once the search for it is over.
+    // A staged download cannot finish without its manifest. That is a failure only once the search for it is over.
     if (code !== 'NO_MANIFEST' || !desired.wantsManifest) throw error;
     return { to: { name: 'downloading' }, because: 'a later version has another manifest' };
   }
@@ -140,9 +140,9 @@ async function finish(
 }
 
 async function verify(desired: DesiredState, download: Download): Promise<Transition> {
-  const { unverified = 'all' } = desired;
-  desired.unverified = undefined;
+  const { filesToVerify = 'all' } = desired;
+  desired.filesToVerify = undefined;
   const { files } = download;
-  desired.doubt(await (unverified === 'all' ? files.verify() : files.verifySome(unverified)));
+  desired.markUnverified(await (filesToVerify === 'all' ? files.verify() : files.verifySome(filesToVerify)));
   return { to: { name: 'seeding' }, because: 'no piece has changed' };
 }

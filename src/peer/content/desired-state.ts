@@ -22,14 +22,14 @@ export class DesiredState {
   obstacle: Obstacle | undefined;
   /** It has private files that the user has not named, or excluded ones. A resume does not clear this. */
   hold: Extract<Obstacle, { name: 'failed' }> | undefined;
-  /** An update has noted which files the content has, and would leave later ones behind. No command clears this. */
+  /** The owner is replacing the content, and would miss any file that is created now. No command clears this. */
   isReplaced = false;
-  /** When all pieces must be marked as doubtful. */
-  doubtsAll: 'now' | 'at the resume' | undefined;
-  /** Single pieces that must be marked so. */
-  doubted: readonly number[] | undefined;
+  /** When all pieces must be marked as unverified. */
+  allUnverified: 'now' | 'at the resume' | undefined;
+  /** Single pieces that must be marked as unverified. */
+  unverifiedPieces: readonly number[] | undefined;
   /**
-   * The user has asked for a re-check since the last pause. So doubtful pieces are hashed even if the content is
+   * The user has asked for a re-check since the last pause. So unverified pieces are hashed even if the content is
    * paused.
    */
   wantsCheck = false;
@@ -37,25 +37,25 @@ export class DesiredState {
   choice: { readonly wantsMore: boolean } | undefined;
   /** The files must be claimed again before more pieces are requested. */
   wantsClaim = false;
-  /** The indexes of the files in which a complete content must look for changes. */
-  unverified: 'all' | readonly number[] | undefined;
+  /** The indexes of the files that a complete content must check for changes. */
+  filesToVerify: 'all' | readonly number[] | undefined;
   /** A complete content must download until it has its manifest. */
   wantsManifest = false;
 
-  doubt(pieces: readonly number[]): void {
-    if (pieces.length > 0) this.doubted = (this.doubted ?? []).concat(pieces);
+  markUnverified(pieces: readonly number[]): void {
+    if (pieces.length > 0) this.unverifiedPieces = (this.unverifiedPieces ?? []).concat(pieces);
   }
 
   /** @param indexes default: all files */
   verify(indexes?: readonly number[]): void {
-    const before = this.unverified ?? [];
-    this.unverified = indexes && before !== 'all' ? [...new Set([...before, ...indexes])] : 'all';
+    const before = this.filesToVerify ?? [];
+    this.filesToVerify = indexes && before !== 'all' ? [...new Set([...before, ...indexes])] : 'all';
   }
 
   /** Notes what a failure says about the pieces on the disk. */
   distrust({ code }: StoreError): void {
     // The times of damaged files are unchanged, so the next run would trust their rows.
-    if (code === 'DAMAGED') this.doubtsAll = 'now';
-    else if (!HARMLESS_FAILURES.has(code)) this.doubtsAll ??= 'at the resume';
+    if (code === 'DAMAGED') this.allUnverified = 'now';
+    else if (!HARMLESS_FAILURES.has(code)) this.allUnverified ??= 'at the resume';
   }
 }

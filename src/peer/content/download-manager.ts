@@ -99,7 +99,7 @@ export class DownloadManager implements ContentHost {
   readonly peerId: Uint8Array;
   readonly contents = new ContentRegistry();
   readonly traffic: Traffic;
-  /** Encrypted connections for sent contents and their offers. */
+  /** Encrypted connections for sent contents, and for the caller's own channels. */
   readonly pskTls: PskTls;
   readonly sentKeys: SentKeys<PeerContent>;
   readonly storage: Storage;

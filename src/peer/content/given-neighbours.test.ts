@@ -5,15 +5,15 @@ import { testScope } from '../../runtime/testing/test-scope.ts';
 import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { seeding, testNetwork } from '../swarm/blobs/testing/test-machines.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
-import { GivenNeighbours, LONGEST_PATIENCE_MS, PATIENCE_MS, type Supply } from './given-neighbours.ts';
+import { GivenNeighbours, LONGEST_TIMEOUT_MS, type Supply, TIMEOUT_MS } from './given-neighbours.ts';
 
 const GIVEN = { host: '10.0.0.1', port: 1 };
 const FROM_CLUSTER = { host: '10.0.0.2', port: 1 };
 
 for (const [poor, ms, others = 1] of [
-  ...Object.entries(PATIENCE_MS),
-  ['connecting', 4 * PATIENCE_MS.connecting, 20],
-  ['scarce', LONGEST_PATIENCE_MS, 100],
+  ...Object.entries(TIMEOUT_MS),
+  ['connecting', 4 * TIMEOUT_MS.connecting, 20],
+  ['scarce', LONGEST_TIMEOUT_MS, 100],
 ] as [Supply, number, number?][]) {
   test(`a content asks for more than its given neighbours after ${ms} ms of the supply "${poor}"`, (t) => {
     const { scope, clock } = testScope(t);

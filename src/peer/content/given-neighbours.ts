@@ -7,14 +7,14 @@ import type { KnownPeer } from '../swarm/connecting/candidates.ts';
  */
 export type Supply = 'not needed' | 'queued' | 'refused' | 'connecting' | 'scarce' | 'ample';
 
-/** How long a content bears each poor supply before it asks. */
-export const PATIENCE_MS = { refused: 500, connecting: 2_000, scarce: 5_000, queued: 10_000 };
+/** How long a content tolerates each kind of poor supply before it asks for more peers. */
+export const TIMEOUT_MS = { refused: 500, connecting: 2_000, scarce: 5_000, queued: 10_000 };
 /**
  * With more peers in the network, that time grows in proportion, up to a limit. The neighbour may be serving all of
- * them, and a crowd that loses patience slows it down further.
+ * them, and a crowd that starts searching slows it down further.
  */
 const FEW_PEERS = 5;
-export const LONGEST_PATIENCE_MS = 20_000;
+export const LONGEST_TIMEOUT_MS = 20_000;
 const MAX_RESERVE = 100;
 const STEP_MS = 100;
 /** The cluster replies to a completed download with all that are not yet done. They have their neighbours too. */
@@ -29,9 +29,9 @@ export interface GivenNeighboursOwner {
 }
 
 /**
- * The neighbours that came with a content: the sender of an offer, or the followers that have named a version. All
- * receivers begin in the same moment, and if each looked for peers, each would meet all. So a content asks for none
- * while these neighbours, and those that they introduce, supply it.
+ * The neighbours that the caller gave with a content. Many receivers may begin in the same moment, and if each searched
+ * for peers, each would meet all. So a content asks for none while these neighbours, and those that they introduce,
+ * supply it.
  */
 export class GivenNeighbours {
   readonly #neighbours: readonly KnownPeer[];
@@ -81,9 +81,9 @@ export class GivenNeighbours {
     if (supply === 'ample' || supply === 'not needed') return;
     const waitedMs = (this.#waitedMs.get(supply) ?? 0) + STEP_MS;
     this.#waitedMs.set(supply, waitedMs);
-    const patienceMs = PATIENCE_MS[supply] * Math.max(1, this.#owner.peersInNetwork() / FEW_PEERS);
-    if (waitedMs >= Math.min(patienceMs, LONGEST_PATIENCE_MS)) this.#giveUp(supply);
-    // A follower passes on the news before it has begun its own download, and refuses us until then.
+    const timeoutMs = TIMEOUT_MS[supply] * Math.max(1, this.#owner.peersInNetwork() / FEW_PEERS);
+    if (waitedMs >= Math.min(timeoutMs, LONGEST_TIMEOUT_MS)) this.#giveUp(supply);
+    // A neighbour may not have added the content yet, and refuses us until it has.
     else if (supply === 'refused' || supply === 'connecting')
       this.#owner.addPeers(this.#neighbours.map((peer) => ({ ...peer, isWaiting: true })));
   }

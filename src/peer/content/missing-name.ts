@@ -1,4 +1,4 @@
-// What the user hears if nothing is shared under a name: the likely cause, and soon.
+// What the user is told if nothing is shared under a name: the likely cause, and soon.
 
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';

@@ -1,4 +1,5 @@
-// The decisions of a content's loop. They look only at what is wanted and what is there, never at how that came about.
+// The decisions of a content's loop. They depend only on what is wanted and what is there, never on how that came
+// about.
 
 import type { Download } from '../swarm/download.ts';
 import { type LoopState, shownState } from './content-state.ts';
@@ -39,7 +40,7 @@ export function isHeldByUpdate(desired: DesiredState, download: Download | undef
 /** Returns a change that cannot wait for the step under way, because the present state would say something false. */
 export function interruptionOf(state: LoopState, desired: DesiredState, download: Download): Transition | undefined {
   if (state.name !== 'hashing' && needsHashing(desired, download)) {
-    return { to: { name: 'hashing' }, because: 'pieces are doubtful' };
+    return { to: { name: 'hashing' }, because: 'pieces are unverified' };
   }
   if (desired.wantsManifest && shownState(state) === 'seeding') {
     return { to: { name: desired.wantsClaim ? 'claiming' : 'downloading' }, because: 'it lacks its manifest' };
@@ -55,7 +56,7 @@ export function successorOf(state: LoopState, desired: DesiredState, facts: Cont
   switch (state.name) {
     case 'hashing':
       if (needsHashing(desired, download)) return undefined;
-      return { to: { name: 'claiming' }, because: 'no piece is doubtful' };
+      return { to: { name: 'claiming' }, because: 'no piece is unverified' };
     case 'unproven':
       if (key === state.key) return undefined;
       return { to: { name: 'claiming' }, because: key ? 'the user has named another key' : 'its publisher is proven' };
@@ -67,7 +68,7 @@ export function successorOf(state: LoopState, desired: DesiredState, facts: Cont
     case 'finished':
       return afterFinishing(state.appliedManifest, download);
     case 'seeding':
-      return desired.unverified ? { to: { name: 'verifying' }, because: 'files may have changed' } : undefined;
+      return desired.filesToVerify ? { to: { name: 'verifying' }, because: 'files may have changed' } : undefined;
     case 'verifying':
       return undefined;
     default:
@@ -81,8 +82,8 @@ export function ending({ picker, manifest }: Download, shown: 'checking' | 'down
   return { to: { name: 'finishing', shown }, because: 'all wanted pieces are there' };
 }
 
-export function needsHashing({ doubtsAll, doubted }: DesiredState, download: Download): boolean {
-  return doubtsAll !== undefined || doubted !== undefined || download.doubtful.pieces.count > 0;
+export function needsHashing({ allUnverified, unverifiedPieces }: DesiredState, download: Download): boolean {
+  return allUnverified !== undefined || unverifiedPieces !== undefined || download.unverified.pieces.count > 0;
 }
 
 function beforeOpening(state: LoopState, hasTorrent: boolean): Transition | undefined {

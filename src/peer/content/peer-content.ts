@@ -1,6 +1,5 @@
-// One content that this peer shares or downloads: the bytes of one sha1. Its entry knows what the user's item is, and what
-// an update has done there. Commands only change what is wanted. The loop (`content-loop.ts`) changes the state, and the
-// announces, the connections and the events follow that.
+// One content that this peer shares or downloads: the bytes of one sha1. Commands only change what is wanted. The
+// loop (`content-loop.ts`) changes the state, and the announces, the connections and the events follow that.
 
 import { addAbortListener } from 'node:events';
 import { join } from 'node:path';
@@ -79,7 +78,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   search: MetadataFetch | undefined;
   /** Defined once the search has asked the URLs of its magnet link for the torrent file. */
   torrentUrls: TorrentUrls | undefined;
-  /** Those of its entry, see `setAudience`. Until it has one, it is offered in no network. */
+  /** The networks in which it may be announced and served; see `setAudience`. Without one, there are none. */
   audience: Audience | undefined;
   isUnlisted = false;
   /** `Audience.reach` and `isAway`, as announces and listeners know them. */
@@ -198,17 +197,17 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#loop.desired.mode !== 'run';
   }
 
-  /** Whether it has begun as an update, whose job resumes it after a restart. */
+  /** Whether it was added with `beforeOpening`. After a restart, the caller then adds it again. */
   get isStaged(): boolean {
     return this.#options.beforeOpening !== undefined;
   }
 
-  /** Whether it must stay stopped, because it is unfinished and an update replaces it. */
+  /** Whether it must stay stopped, because it is unfinished and is being replaced. */
   get isHeldByUpdate(): boolean {
     return isHeldByUpdate(this.#loop.desired, this.#download);
   }
 
-  /** Whether an update is putting its files in place. */
+  /** Whether its staged files are being put in place. */
   get isSwitching(): boolean {
     return this.#manager.storage.staged(this.sha1)?.isSwitching ?? false;
   }
@@ -278,7 +277,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.versions.encoded;
   }
 
-  /** For the user: why no update may trust the key of `version`; undefined if it may. */
+  /** For the user: why the key of `version` cannot be trusted; undefined if it can. */
   get versionDispute(): string | undefined {
     return this.versions.known.dispute;
   }
@@ -288,7 +287,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#download?.savedAs;
   }
 
-  /** That of its entry. A plain download has none until its files are open, because its name may be taken. */
+  /** Its folder and name. A plain download has none until its files are open, because its name may be taken. */
   get place(): Place | undefined {
     const { folder } = this;
     const { place, saveAs, hashedStates } = this.#options;
@@ -431,7 +430,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.#loop.update();
   }
 
-  /** While an update replaces the content, it creates no files, whatever commands it gets. */
+  /** While the content is being replaced, it creates no files, whatever commands it gets. */
   setReplaced(isReplaced: boolean): void {
     this.#loop.desired.isReplaced = isReplaced;
     this.#loop.update();
@@ -441,16 +440,16 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   async recheck(): Promise<void> {
     if (!this.#download) return;
     const { desired } = this.#loop;
-    desired.doubtsAll = 'now';
+    desired.allUnverified = 'now';
     desired.wantsCheck = true;
     desired.obstacle = undefined;
     await this.#rest();
   }
 
   /**
-   * Looks for files of a complete content that changed or vanished, and hashes only their pieces again. A failure also
+   * Finds the files of a complete content that changed or vanished, and hashes only their pieces again. A failure also
    * stops it.
-   * @param indexes of the files to look at. Default: all
+   * @param indexes of the files to check. Default: all
    */
   async verify(indexes?: readonly number[]): Promise<void> {
     if (this.state !== 'seeding') return;
@@ -500,7 +499,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.versions.learn({ version });
   }
 
-  /** Looks for a missing manifest again. */
+  /** Searches for a missing manifest again. */
   retryManifest(): void {
     if (this.isManifestMissing) this.#seekManifest();
   }
@@ -521,7 +520,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (!this.linkOwner && this.hasTorrent && this.state !== 'paused') this.search = this.#manager.newSearch(this);
   }
 
-  /** Its entry calls this, also whenever the networks of the machine have changed. */
+  /** The owner calls this, also whenever the networks of the machine have changed. */
   setAudience(audience: Audience, isUnlisted: boolean): void {
     const isListedNow = this.isUnlisted && !isUnlisted;
     this.audience = audience;
@@ -765,7 +764,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   }
 
   /**
-   * Looks for the manifest with new patience. A complete content downloads until it has that, and is then done again.
+   * Restarts the search for the manifest and its timeouts. A complete content downloads until it has that, and is then
+   * done again.
    */
   #seekManifest(): void {
     this.#download!.manifest.begin();

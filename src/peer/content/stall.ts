@@ -86,6 +86,6 @@ export class StallWatch {
 /** Returns a text that changes with each step towards the complete content. */
 function markOf({ search, download }: StalledContent): string {
   if (!download) return `${search?.receivedBytes ?? 0}`;
-  const { have, doubtful, manifest } = download;
-  return `${have.count} ${doubtful.meter.total} ${manifest.receivedBytes}`;
+  const { have, unverified, manifest } = download;
+  return `${have.count} ${unverified.meter.total} ${manifest.receivedBytes}`;
 }

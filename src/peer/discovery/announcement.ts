@@ -152,8 +152,8 @@ export function resultOf({ peers, seeders, leechers, warning }: AnnounceAnswer, 
 export type AnnounceFields = HttpAnnounce;
 export type AnnounceAnswer = Omit<HttpAnnounceReply, 'trackerId'> & Partial<Pick<HttpAnnounceReply, 'trackerId'>>;
 
-/** How long to wait for a UDP tracker. */
-export interface Patience {
+/** How often to send a request to a UDP tracker, and how long to wait for the reply. */
+export interface RetryPolicy {
   /** The wait after each copy of a request. */
   readonly waitMs: number;
   readonly copies: number;
@@ -165,6 +165,6 @@ export interface Patience {
  */
 export type AskTracker<Answer = AnnounceAnswer> = (
   fields: AnnounceFields,
-  patience: Patience,
+  retries: RetryPolicy,
   signal: AbortSignal,
 ) => Promise<Answer>;

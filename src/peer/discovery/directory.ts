@@ -75,7 +75,7 @@ interface KeptList {
 export class Directory {
   readonly #cluster: PeerInfoRequester;
   readonly #neighbours: Neighbourhood | undefined;
-  readonly #warn: (news: LateNamesake) => void;
+  readonly #warn: (event: LateNamesake) => void;
   readonly #searches = new ConcurrencyLimit(MAX_SEARCHES, stopped);
   readonly #scope: Scope;
   #list: KeptList | undefined;
@@ -84,7 +84,7 @@ export class Directory {
   constructor(
     cluster: PeerInfoRequester,
     neighbours: Neighbourhood | undefined,
-    warn: (news: LateNamesake) => void,
+    warn: (event: LateNamesake) => void,
     scope: Scope,
   ) {
     this.#scope = scope.child();
@@ -134,12 +134,12 @@ export class Directory {
         );
         if (Array.isArray(first) && first.length === 0) await withTimeout(clock, UNLISTED_MS, signal, answered.promise);
         // A cluster that fails immediately must not cut the search short.
-        if (first instanceof Error) await search.hearAll(() => search.found.size > 0, signal);
+        if (first instanceof Error) await search.awaitAll(() => search.found.size > 0, signal);
         if (search.found.size > 0) await pause(clock, COLLECT_MS, signal);
       }
       // Without a prompt answer of the publisher, the network is slow or the publisher is away. Any peer may have a
       // later version then.
-      if (!isProven && search.found.size > 0) await search.hearAll(() => isListed, signal);
+      if (!isProven && search.found.size > 0) await search.awaitAll(() => isListed, signal);
       // If several contents match, the cluster's list may tell which of them is current.
       const alone = await choose(name, [], search).catch(ignoreTrackerError);
       const found = alone && !(await this.#cluster.answersNow()) ? alone : await choose(name, await listed, search);
@@ -158,7 +158,7 @@ export class Directory {
    */
   async seeded(name: string, signal: AbortSignal): Promise<SeededContent[]> {
     const listing = async () => ((await this.#cluster.answersNow()) ? await this.#cluster.named(name) : []);
-    const both = Promise.all([listing().catch(ignoreTrackerError), this.#hearAll(name, signal)]);
+    const both = Promise.all([listing().catch(ignoreTrackerError), this.#awaitAll(name, signal)]);
     const [listed = [], nearby] = await untilAborted(both, signal);
     return [...listed, ...(nearby?.all ?? [])]
       .filter((each) => each.seeders > 0)
@@ -195,13 +195,13 @@ export class Directory {
     void this.#scope.close(new TrackerError('STOPPED', 'the peer was closed'));
   }
 
-  async #hearAll(name: string, signal: AbortSignal): Promise<NameSearch['found'] | undefined> {
+  async #awaitAll(name: string, signal: AbortSignal): Promise<NameSearch['found'] | undefined> {
     const search = this.#neighbours?.names.search(name, () => {});
     if (!search) return undefined;
     try {
       await search.asked;
       await pause(this.#scope.clock, COLLECT_MS, signal);
-      await search.hearAll(() => false, signal);
+      await search.awaitAll(() => false, signal);
       return search.found;
     } finally {
       search.end();

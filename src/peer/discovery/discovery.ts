@@ -53,8 +53,8 @@ export class Discovery {
     this.trackers = new TrackerClient({ scope: network.scope, machine: network.machine });
     this.neighbours = localDiscovery ? new Neighbourhood({ network, transport, onBlockage: onEvent }) : undefined;
     this.transport = this.neighbours?.transport ?? transport;
-    const lookout = this.neighbours?.lookout;
-    this.cluster = new PeerInfoRequester(network, { ...cluster, prefersNetwork, lookout, onEvent });
+    const sharedSearch = this.neighbours?.sharedSearch;
+    this.cluster = new PeerInfoRequester(network, { ...cluster, prefersNetwork, sharedSearch, onEvent });
     // With --tracker, the user has said whose list counts.
     this.directory = new Directory(
       this.cluster,

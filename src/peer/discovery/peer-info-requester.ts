@@ -29,7 +29,7 @@ import { pause, withTimeout } from './trackers/with-timeout.ts';
 /**
  * How long to look for a cluster while the user waits. An election takes a fraction of a second, a start a few seconds.
  */
-export const PATIENCE_MS = 5_000;
+export const LOCATE_TIMEOUT_MS = 5_000;
 /**
  * A tracker of this network has answered the group or multicast DNS by then. A user who says where to look expects one,
  * and gives it longer.
@@ -45,12 +45,12 @@ export const LONELY_MS = 1_000;
 export const LONGEST_LONELY_MS = 30_000;
 /** How often to refresh the list of instances if the cluster was given by address. */
 const LEARN_EVERY_MS = 60_000;
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 export interface RequesterOptions extends ClusterLookup {
   /**
-   * Called when trackers stop answering for more than a few seconds, when one answers again, and with news about other
-   * clusters.
+   * Called when trackers stop answering for more than a few seconds, when one answers again, and with events about
+   * other clusters.
    */
   readonly onEvent?: (event: LinkEvent) => void;
 }
@@ -139,13 +139,13 @@ export class PeerInfoRequester {
   }
 
   /**
-   * Returns whether there is a cluster, for callers that can do without. Beyond `patienceMs`, it waits only for a
+   * Returns whether there is a cluster, for callers that can do without. Beyond `timeoutMs`, it waits only for a
    * tracker that has answered already and is being checked.
    */
-  async answersNow(patienceMs = 0): Promise<boolean> {
-    await this.locate(Math.max(0, patienceMs)).catch(ignoreTrackerError);
-    for (let ms = 0; ms <= IDENTITY_TIMEOUT_MS && !this.tracker && this.#link.isPromising; ms += LOOK_MS) {
-      await pause(this.#scope.clock, LOOK_MS, this.#scope.signal);
+  async answersNow(timeoutMs = 0): Promise<boolean> {
+    await this.locate(Math.max(0, timeoutMs)).catch(ignoreTrackerError);
+    for (let ms = 0; ms <= IDENTITY_TIMEOUT_MS && !this.tracker && this.#link.isPromising; ms += POLL_MS) {
+      await pause(this.#scope.clock, POLL_MS, this.#scope.signal);
     }
     return this.tracker !== undefined;
   }
@@ -154,11 +154,11 @@ export class PeerInfoRequester {
    * Finds an instance that answers.
    * @throws {TrackerError} NO_TRACKER if no instance answers in time; STOPPED
    */
-  async locate(patienceMs = PATIENCE_MS): Promise<PeerEndpoint> {
+  async locate(timeoutMs = LOCATE_TIMEOUT_MS): Promise<PeerEndpoint> {
     const searching = this.#scope.child();
     const { clock, signal } = searching;
     try {
-      const found = await withTimeout(clock, patienceMs, signal, this.#link.locate(signal));
+      const found = await withTimeout(clock, timeoutMs, signal, this.#link.locate(signal));
       if (found) return found;
     } finally {
       void searching.close();
@@ -255,7 +255,7 @@ export class PeerInfoRequester {
     let tracker: PeerEndpoint | undefined;
     let result: AnnounceResult | undefined;
     const report = new ContentReport(content, this.#scope.random);
-    const account = new TrackerAccount(report, async (fields, _patience, signal) => {
+    const account = new TrackerAccount(report, async (fields, _retries, signal) => {
       const described = content.isUnlisted && !this.isNamed ? { warnings: true } : description(content);
       const { answer, from } = await this.#link.announce({ ...fields, content: described }, signal, content);
       const publication = fields.event === 'started' && content.fallbackPublication;

@@ -52,7 +52,7 @@ export interface Traffic {
 export interface ConnectionsOptions extends FasterNetworkOptions {
   /** Default: none so far. */
   readonly candidates?: Candidates;
-  /** Hears of links that deliver nothing. */
+  /** Is notified of links that deliver nothing. */
   readonly transport?: Pick<PeerTransport, 'avoid'>;
   readonly traffic?: Traffic;
   /** Our own, 20 bytes. */
@@ -303,12 +303,12 @@ export class Connections implements SessionOwner, LinkOwner {
     return this.#twins.admit(session, this.sessions.values()) ? undefined : CONNECTED_ALREADY;
   }
 
-  helloHeard(): void {
-    this.#neighbours?.helloHeard();
+  helloReceived(): void {
+    this.#neighbours?.helloReceived();
   }
 
-  introductionHeard(session: PeerSession, introduction: Introduction): void {
-    this.#neighbours?.hear(session, introduction);
+  introductionReceived(session: PeerSession, introduction: Introduction): void {
+    this.#neighbours?.receive(session, introduction);
   }
 
   stalled(session: PeerSession): void {
@@ -355,7 +355,7 @@ export class Connections implements SessionOwner, LinkOwner {
 
   addressesTold(from: PeerSession['extensions'], payload: Uint8Array): void {
     const session = this.sessions.values().find(({ extensions }) => extensions === from);
-    if (session) this.#faster.hear(session, payload);
+    if (session) this.#faster.receive(session, payload);
   }
 
   ownHostTold(host: string): void {

@@ -40,7 +40,7 @@ export async function* streamContent(
       if (!download.have.has(piece)) await arrival(download, piece, signal);
       const into = shared.subarray(0, Math.min(STEP_BYTES, end - at, (piece + 1) * pieceLength - at));
       await download.read(at, into);
-      // The piece may have become doubtful during the read.
+      // The piece may have become unverified during the read.
       if (!download.have.has(piece)) continue;
       at += into.length;
       // A copy, because `shared` is filled again before this part is sent.
@@ -55,17 +55,17 @@ export async function* streamContent(
 async function arrival(download: Download, piece: number, signal: AbortSignal): Promise<void> {
   download.connections.planner.fillAll();
   await new Promise<void>((resolve, reject) => {
-    const look = () => {
+    const check = () => {
       const isOver =
         signal.aborted || !download.picker.needs(piece) || download.state === 'paused' || download.isClosed;
       if (!download.have.has(piece) && !isOver) return;
       forget();
-      signal.removeEventListener('abort', look);
+      signal.removeEventListener('abort', check);
       if (download.have.has(piece)) resolve();
       else reject(new StreamEndedError(`the download of ${download.savedAs} stopped before this part arrived`));
     };
-    const forget = download.on(look);
-    signal.addEventListener('abort', look);
-    look();
+    const forget = download.on(check);
+    signal.addEventListener('abort', check);
+    check();
   });
 }

@@ -10,16 +10,16 @@ import type { Storage } from '../store/storage.ts';
 import type { StoreError, UserModified } from '../store/storage-messages.ts';
 import { ManifestExchange } from './blobs/manifest-exchange.ts';
 import { Connections } from './connections.ts';
-import { DoubtfulPieces } from './unverified-pieces.ts';
 import { DownloadFiles } from './download-files.ts';
 import type { DownloadChoices, DownloadOptions, TransferOptions } from './download-options.ts';
 import type { DownloadOwner, DownloadState, DownloadStatus } from './download-status.ts';
 import { Judge } from './judge.ts';
-import { PartialOffer } from './partial/partial-upload.ts';
+import { PartialUpload } from './partial/partial-upload.ts';
 import { PiecePicker } from './picking/piece-picker.ts';
 import type { Fault } from './picking/trust.ts';
 import { PieceFiller } from './piece-filler.ts';
 import { type CompletePiece, PieceIntake, type TakenPiece } from './piece-intake.ts';
+import { UnverifiedPieces } from './unverified-pieces.ts';
 import { PublisherCheck } from './versions/publisher-check.ts';
 import type { SessionVersion } from './versions/version-keeper.ts';
 import type { WebSeedProblem } from './web/web-seed.ts';
@@ -61,7 +61,7 @@ export interface Transfer {
   readonly judge: Judge;
   readonly filler: PieceFiller;
   readonly intake: PieceIntake;
-  readonly partialOffer: PartialOffer;
+  readonly partialUpload: PartialUpload;
   readonly connections: Connections;
 }
 
@@ -85,7 +85,7 @@ export class Download implements DownloadStatus {
   readonly wasSettled: boolean;
   readonly have: Bitfield;
   readonly files: DownloadFiles;
-  readonly doubtful: DoubtfulPieces;
+  readonly unverified: UnverifiedPieces;
   readonly manifest: ManifestExchange;
   /** What its manifest has and its disk lacks; undefined if nothing. */
   notCopied: readonly NotCopiedGroup[] | undefined;
@@ -121,7 +121,7 @@ export class Download implements DownloadStatus {
     this.#storage = storage;
     this.notCopied = options.notCopied;
     this.#isSequential = choices.sequential ?? false;
-    this.doubtful = new DoubtfulPieces(options.doubtful, { info, sha1, storage, now });
+    this.unverified = new UnverifiedPieces(options.doubtful, { info, sha1, storage, now });
     this.added = options.added;
     this.publisher = new PublisherCheck(content, options.savedAs);
     this.files = new DownloadFiles(this, options);
@@ -248,7 +248,7 @@ export class Download implements DownloadStatus {
   followState(wasPaused: boolean): void {
     const { state, reason } = this;
     this.publisher.end();
-    this.#transfer?.partialOffer.reset();
+    this.#transfer?.partialUpload.reset();
     if (state === 'paused') this.#transfer?.connections.disconnectAll('the download is paused');
     else if (wasPaused) this.#transfer?.connections.webSeeds?.retryAll();
     if (state === 'seeding') {
@@ -276,25 +276,25 @@ export class Download implements DownloadStatus {
     this.content.reconsider();
   }
 
-  /** Stops offering pieces until they are hashed again. */
-  doubt(pieces: readonly number[]): void {
-    for (const piece of pieces) this.doubtful.pieces.add(piece);
+  /** Stops serving pieces until they are hashed again. */
+  markUnverified(pieces: readonly number[]): void {
+    for (const piece of pieces) this.unverified.pieces.add(piece);
     if (pieces.some((piece) => this.have.has(piece))) this.#disconnectForCheck();
     this.lost(pieces);
   }
 
   /** The same for all pieces, also in the database. @throws {StoreError} */
-  async doubtAll(): Promise<void> {
+  async markAllUnverified(): Promise<void> {
     this.#disconnectForCheck();
     await this.#writesEnded.until(() => !this.isWriting);
     await this.#storage.doubtAll(this.sha1);
     this.lost([...this.have]);
-    this.doubtful.pieces.addAll();
+    this.unverified.pieces.addAll();
   }
 
-  /** Hashes the doubtful pieces, until the signal aborts. @throws {StoreError} */
+  /** Hashes the unverified pieces, until the signal aborts. @throws {StoreError} */
   async hash(signal: AbortSignal): Promise<void> {
-    await this.doubtful.check(signal, (piece) => {
+    await this.unverified.check(signal, (piece) => {
       if (!this.have.has(piece)) this.#got(piece);
     });
   }
@@ -321,7 +321,7 @@ export class Download implements DownloadStatus {
   }
 
   userModifiedChanged(): void {
-    this.#transfer?.partialOffer.reset();
+    this.#transfer?.partialUpload.reset();
     this.connections.needsChanged();
     this.#events.emit({ type: 'user-modified' });
   }
@@ -352,7 +352,7 @@ export class Download implements DownloadStatus {
     const isReadSoon = () =>
       this.isUrgent || this.connections.sessions.values().some((each) => each.isLeecher && !each.hidesPieces);
     const intake = new PieceIntake({ info, picker, storage, filler, judge, sha1, maxActive, isReadSoon });
-    const partialOffer = new PartialOffer(this, {
+    const partialUpload = new PartialUpload(this, {
       cachedRange: ({ piece, begin, length }) => storage.cachedRange(sha1, piece * pieceLength + begin, length),
       readCached: ({ piece, begin }, into) => storage.readCached(sha1, piece * pieceLength + begin, into),
       read: ({ piece, begin }, into) => storage.read(sha1, piece * pieceLength + begin, into),
@@ -363,12 +363,12 @@ export class Download implements DownloadStatus {
       isUpdate: options.earlier !== undefined,
       judge,
       intake,
-      uploaded: partialOffer,
-      partial: { offer: partialOffer, filler },
+      uploaded: partialUpload,
+      partial: { upload: partialUpload, filler },
       webSeedFailed: (problem) => this.#events.emit({ type: 'web seed', ...problem }),
       pieceArrived: (piece) => filler.arrived(piece),
     });
-    return { picker, judge, filler, intake, partialOffer, connections };
+    return { picker, judge, filler, intake, partialUpload, connections };
   }
 
   #completed(piece: number): void {
@@ -428,7 +428,7 @@ export class Download implements DownloadStatus {
 
   /** Requests for data, and the end of the download, wait for this. It must not reject. */
   async #useManifest(hash: string): Promise<void> {
-    // Only now does an update know which edits stay.
+    // Only with the manifest can the store tell which edited files stay.
     if (this.files.areLeftToUser) await this.content.claimAgain();
     await this.filler.prepare();
     this.#events.emit({ type: 'manifest', hash });
@@ -441,7 +441,7 @@ export class Download implements DownloadStatus {
     this.#events.emit({ type: 'piece', piece });
   }
 
-  /** Peers may have requested doubtful pieces already. They are connected again as soon as the check is over. */
+  /** Peers may have requested unverified pieces already. They are connected again as soon as the check is over. */
   #disconnectForCheck(): void {
     this.connections.disconnectAll('a re-check began');
     this.connections.candidates.retryAll();

@@ -250,7 +250,7 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
     download.content.pause();
     await download.content.stopped();
     await Promise.all([download.content.resume(), download.content.recheck()]);
-    assert.deepEqual([download.state, [...download.doubtful.pieces]], ['downloading', []]);
+    assert.deepEqual([download.state, [...download.unverified.pieces]], ['downloading', []]);
     await offerAll(at);
     await at.finished();
   });

@@ -3,42 +3,43 @@ import type { Timer } from '../../runtime/clock.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { DownloadStatus } from './download-status.ts';
-import { LEAST_MEASURED_BYTES, Offers } from './exchange/assignments.ts';
+import { Assignments, LEAST_MEASURED_BYTES } from './exchange/assignments.ts';
 import type { JobSize } from './job-size.ts';
-import { type Demand, OFFERS } from './session/exchange-messages.ts';
+import { type Demand, SUPER_SEEDING } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
 
 /** Contents with more pieces are announced as a whole: one message for each piece and peer would be too much. */
 const MOST_PIECES = 65_536;
-/** From this window on, the link is so fast that offers would slow down peers that do not ask for them. */
+/** From this window on, the link is so fast that assignments would slow down peers that do not ask for them. */
 const FAST_WINDOW_BYTES = 4 * 1024 * 1024;
-/** A peer that wants its offers may leave them open for this long. Then others get them. */
+/** A peer that wants its assignments may leave them open for this long. Then others get them. */
 const ABANDONED_MS = 10_000;
-/** After the last offer, the peers have this long to confirm theirs. */
+/** After the last assignment, the peers have this long to confirm theirs. */
 const CONFIRMING_MS = 500;
 /**
  * A peer that comes this soon after the others have had all pieces is part of their crowd. Complete peers disconnect,
- * so we no longer see who has which piece, and would offer it pieces that its neighbours have.
+ * so we no longer see who has which piece, and would assign it pieces that its neighbours have.
  */
 const SAME_CROWD_MS = 3_000;
 
 /**
  * The seeder's rule: pieces that no peer has leave first. It hides our pieces from a new peer and announces only what
- * `Offers` chooses. Once nothing is left to offer, it announces everything. `SeederDemand` is the receiver's side.
+ * `Assignments` chooses. Once nothing is left to assign, it announces everything. `SeederDemand` is the receiver's
+ * side.
  */
 export class FirstCopy {
   readonly #download: DownloadStatus;
   readonly #job: JobSize;
   /** Sessions that do not know of all our pieces. */
   readonly #hidden = new LazySet<PeerSession>();
-  /** Those of them that take offers. The others are not ready, or have another supplier. */
+  /** Those of them that take assignments. The others are not ready, or have another supplier. */
   readonly #takers = new LazySet<PeerSession>();
   /** Defined while there are takers. */
-  #offers: Offers<PeerSession> | undefined;
+  #assignments: Assignments<PeerSession> | undefined;
   #planned: Timer | undefined;
-  /** Runs for CONFIRMING_MS after the last offer. */
+  /** Runs for CONFIRMING_MS after the last assignment. */
   #confirming: Timer | undefined;
-  /** When peers last had all pieces. Once they have, only peers that ask for offers get them. */
+  /** When peers last had all pieces. Once they have, only peers that ask for assignments get them. */
   #spreadMs: number | undefined;
   #isOver = false;
 
@@ -47,7 +48,7 @@ export class FirstCopy {
     this.#job = job;
   }
 
-  /** True while any peer takes offers. */
+  /** True while any peer takes assignments. */
   get isUnderWay(): boolean {
     return this.#takers.size > 0;
   }
@@ -56,7 +57,7 @@ export class FirstCopy {
   hidesFrom(peerId: Uint8Array): boolean {
     const { state, have, info, isOrigin } = this.#download;
     if (this.#isOver || state !== 'seeding' || !have.isFull) return false;
-    // For a tiny content, offers would only cost round trips.
+    // For a tiny content, assignments would only cost round trips.
     if (info.pieceCount > MOST_PIECES || info.size <= LEAST_MEASURED_BYTES) return false;
     // The next crowd needs a first copy from the publisher again.
     return this.#spreadMs === undefined || (isOrigin && isSwarmkeeper(peerId));
@@ -78,50 +79,51 @@ export class FirstCopy {
   /** The peer sent its handshake, and was told that we have no pieces. */
   enter(session: PeerSession): void {
     this.#hidden.add(session);
-    if (!session.isIntroducing || !isSwarmkeeper(session.peerId!)) this.demanded(session, 'offers');
+    if (!session.isIntroducing || !isSwarmkeeper(session.peerId!)) this.demanded(session, 'assigned');
   }
 
   /** The peer has named its extensions. */
   introduced(session: PeerSession): void {
-    if (!asksForOffers(session)) this.demanded(session, 'offers');
+    if (!supportsSuperSeeding(session)) this.demanded(session, 'assigned');
   }
 
   demanded(session: PeerSession, demand: Demand): void {
     if (!this.#hidden.has(session)) return;
-    if (demand === 'nothing') this.#stopOffering(session);
+    if (demand === 'nothing') this.#stopAssigning(session);
     else if (demand === 'everything' || this.#hasJustSpread) this.#reveal(session);
-    else this.#startOffering(session);
+    else this.#startAssigning(session);
     this.#plan();
   }
 
   leave(session: PeerSession): void {
     this.#hidden.delete(session);
-    this.#stopOffering(session);
+    this.#stopAssigning(session);
     this.#plan();
   }
 
   sent(session: PeerSession, blocks: readonly Block[]): void {
     if (!this.#takers.has(session)) return;
     const now = this.#download.now();
-    for (const { piece, length } of blocks) this.#offers!.sent(now, session, piece, length);
+    for (const { piece, length } of blocks) this.#assignments!.sent(now, session, piece, length);
     this.#plan();
   }
 
   /** The peer told us that it has a piece. */
   confirmed(nowMs: number, session: PeerSession, piece: number): void {
-    if (!this.#offers) return;
-    this.#offers.confirmed(nowMs, session, piece);
+    if (!this.#assignments) return;
+    this.#assignments.confirmed(nowMs, session, piece);
     this.#plan();
   }
 
   /** Call this every second. */
   tick(nowMs: number): void {
-    for (const { peer, ageMs } of this.#offers?.tick(nowMs) ?? []) {
+    for (const { peer, ageMs } of this.#assignments?.tick(nowMs) ?? []) {
       // Its requests may still wait for the disk, the link or the upload rate.
       if (peer.uploads.queue.size > 0 || peer.link.unsentBytes > 0) continue;
       // Other clients cannot say that they want other pieces, such as those of a single file.
-      const wantsOffers = asksForOffers(peer) || (peer.uploads.isInterested && peer.upMeter.bytesPerSecond(nowMs) > 0);
-      if (!wantsOffers || ageMs >= ABANDONED_MS) this.#reveal(peer);
+      const wantsAssignments =
+        supportsSuperSeeding(peer) || (peer.uploads.isInterested && peer.upMeter.bytesPerSecond(nowMs) > 0);
+      if (!wantsAssignments || ageMs >= ABANDONED_MS) this.#reveal(peer);
     }
     this.#plan();
   }
@@ -130,51 +132,51 @@ export class FirstCopy {
     return this.#spreadMs !== undefined && this.#download.now() - this.#spreadMs < SAME_CROWD_MS;
   }
 
-  #startOffering(session: PeerSession): void {
+  #startAssigning(session: PeerSession): void {
     const { info, picker } = this.#download;
     this.#takers.add(session);
-    this.#offers ??= new Offers({
+    this.#assignments ??= new Assignments({
       layout: info,
       holders: (piece) => picker.availability.of(piece),
       measured: (bytesPerSecond) => this.#job.measured(bytesPerSecond),
     });
-    this.#offers.enter(this.#download.now(), session, {
+    this.#assignments.enter(this.#download.now(), session, {
       confirms: isSwarmkeeper(session.peerId!),
-      isPrompt: session.isNearby && asksForOffers(session),
+      isPrompt: session.isNearby && supportsSuperSeeding(session),
     });
   }
 
-  #stopOffering(session: PeerSession): void {
+  #stopAssigning(session: PeerSession): void {
     this.#takers.delete(session);
-    this.#offers?.leave(session);
+    this.#assignments?.leave(session);
     if (this.#takers.size > 0) return;
-    this.#offers = undefined;
+    this.#assignments = undefined;
     this.#confirming?.cancel();
     this.#confirming = undefined;
   }
 
   /** Decides once for all messages that arrive together, and after the pieces of a closed session are forgotten. */
   #plan(): void {
-    if (!this.#offers) return;
+    if (!this.#assignments) return;
     this.#planned ??= this.#download.scope.soon(() => {
       this.#planned = undefined;
-      if (this.#offers) this.#offer(this.#offers);
+      if (this.#assignments) this.#assign(this.#assignments);
     });
   }
 
-  #offer(offers: Offers<PeerSession>): void {
-    if (this.#spreadMs !== undefined || offers.window >= FAST_WINDOW_BYTES) {
-      for (const session of this.#takers) if (!asksForOffers(session)) this.#reveal(session);
+  #assign(assignments: Assignments<PeerSession>): void {
+    if (this.#spreadMs !== undefined || assignments.window >= FAST_WINDOW_BYTES) {
+      for (const session of this.#takers) if (!supportsSuperSeeding(session)) this.#reveal(session);
     }
     const now = this.#download.now();
-    for (let run = offers.next(now); run; run = offers.next(now)) {
+    for (let run = assignments.next(now); run; run = assignments.next(now)) {
       run.peer.tellHaves(run.pieces);
-      if (offers.isExhausted) this.#awaitConfirmations();
+      if (assignments.isExhausted) this.#awaitConfirmations();
     }
     // Any earlier, all peers would request the last pieces at the same time, and each would get them late. We would
     // also not know yet whether they need each other.
-    if (!offers.isExhausted || (this.#confirming && !offers.isSettled)) return;
-    if (offers.isSending && this.#job.needsSwarm) return;
+    if (!assignments.isExhausted || (this.#confirming && !assignments.isSettled)) return;
+    if (assignments.isSending && this.#job.needsSwarm) return;
     this.spread();
   }
 
@@ -188,12 +190,12 @@ export class FirstCopy {
   #reveal(session: PeerSession): void {
     const { have } = this.#download;
     this.#hidden.delete(session);
-    this.#stopOffering(session);
-    if (asksForOffers(session) && have.isFull) session.out.signal(HAVE_ALL);
+    this.#stopAssigning(session);
+    if (supportsSuperSeeding(session) && have.isFull) session.out.signal(HAVE_ALL);
     else session.tellHaves([...have]);
   }
 }
 
-function asksForOffers({ extensions }: PeerSession): boolean {
-  return extensions.supports(OFFERS);
+function supportsSuperSeeding({ extensions }: PeerSession): boolean {
+  return extensions.supports(SUPER_SEEDING);
 }

@@ -3,14 +3,16 @@ import type { DownloadStatus } from './download-status.ts';
 import { HaveQueue } from './exchange/have-queue.ts';
 import type { PeerSession } from './session/peer-session.ts';
 
-/** Tells the peers of our new pieces, in runs. `HaveQueue` decides when. */
-export class PieceNews {
+/** Sends HAVE messages for our new pieces, in batches. `HaveQueue` decides when. */
+export class HaveSender {
   readonly #download: DownloadStatus;
   readonly #sessions: ReadonlyMap<unknown, PeerSession>;
   readonly #queue = new HaveQueue<PeerSession>((session, pieces) => session.tellHaves(pieces));
   /** Pieces that were stored together, and are not queued yet. */
   #fresh: number[] = [];
-  /** Pieces since the last `flush`. A seeder that makes offers needs them only to see which receivers pass theirs on. */
+  /**
+   * Pieces since the last `flush`. A seeder that assigns pieces needs them only to see which receivers pass theirs on.
+   */
   #forSeeders: number[] = [];
   #timer: Timer | undefined;
 
@@ -48,9 +50,9 @@ export class PieceNews {
     for (const piece of pieces) this.#forSeeders.push(piece);
     const unaware: PeerSession[] = [];
     for (const session of this.#sessions.values()) {
-      if (session.newsAmong(pieces).length === 0) continue;
+      if (session.piecesToAnnounce(pieces).length === 0) continue;
       if (!session.hidesPieces) unaware.push(session);
-      // The seeder waits for the pieces that it has offered before it offers more.
+      // The seeder waits for the pieces that it has assigned before it assigns more.
       else if (pieces.some((piece) => session.pieces.bits.has(piece))) this.#tellSeeders();
     }
     this.#queue.add(this.#download.now(), pieces, unaware);

@@ -6,8 +6,8 @@ import type { PeerSession } from './session/peer-session.ts';
 const SMALL_SECONDS = 1;
 /** Half a gigabit, until the first copy has measured the link. */
 export const ASSUMED_BYTES_PER_SECOND = 64_000_000;
-/** The same for laptops. They take no offers at first, and so measure nothing. */
-const ASSUMED_AIR_BYTES_PER_SECOND = 2_000_000;
+/** The same for laptops. They take no assignments at first, and so measure nothing. */
+const ASSUMED_WIRELESS_BYTES_PER_SECOND = 2_000_000;
 
 /** What `JobSize` needs from the connections of its download. */
 export interface JobOwner {
@@ -54,7 +54,7 @@ export class JobSize {
   }
 
   laptopMet(): void {
-    this.measured(Math.min(this.#bytesPerSecond, ASSUMED_AIR_BYTES_PER_SECOND));
+    this.measured(Math.min(this.#bytesPerSecond, ASSUMED_WIRELESS_BYTES_PER_SECOND));
   }
 
   /** @param bytesPerSecond an upper limit for the speed of our link */

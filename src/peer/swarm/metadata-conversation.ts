@@ -75,7 +75,7 @@ export interface ConversationOwner {
   isDuplicate(): boolean;
   meet(peers: readonly KnownPeer[]): void;
   /** The peer offers the metadata by BEP 9. Call `requestMetadata` to get it. */
-  offered(): void;
+  metadataAvailable(): void;
   /** A part of the metadata has arrived by BEP 9. */
   received(bytes: number): void;
   /** All of it has. @returns false if it does not match the info-hash */
@@ -119,7 +119,7 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
   /** Pieces received so far. Memory is used only for received bytes, not for the size that the peer claims. */
   readonly #pieces = new Map<number, Uint8Array>();
   #nextPiece = 0;
-  #heardBytes = 0;
+  #receivedBytes = 0;
   /** When METADATA_MS began last, and how much metadata had arrived by then. */
   #renewed = { ageTicks: 0, bytes: 0 };
   /** Holds if a scope above closes it. */
@@ -189,7 +189,7 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
     this.#heir?.chunk(bytes);
     if (this.scope.isClosed) return;
     const backlog = this.#backlog!;
-    this.#heardBytes += bytes.length;
+    this.#receivedBytes += bytes.length;
     backlog.push(bytes);
     try {
       this.#parser.push(bytes);
@@ -240,8 +240,8 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
   extended(extension: number, payload: Uint8Array): void {
     if (extension === EXTENDED_HANDSHAKE) this.#begin(parseExtendedHandshake(payload));
     else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#take(payload);
-    else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.blobs?.hear(payload);
-    else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#hearIntroduction(payload);
+    else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.blobs?.receive(payload);
+    else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#receiveIntroduction(payload);
   }
 
   #sendHandshake(): void {
@@ -258,12 +258,12 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
     this.#out.parts([encodeExtended(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake))]);
   }
 
-  #hearIntroduction(payload: Uint8Array): void {
+  #receiveIntroduction(payload: Uint8Array): void {
     const introduction = parseIntroduction(payload);
     if (introduction?.type === 'full') {
       this.#owner.candidates.turnedAway(this.endpoint ?? this.link.remote);
       this.end(PEER_IS_FULL);
-    } else if (introduction) this.#owner.meet(this.#introductions.hear(this.scope.clock.now(), introduction));
+    } else if (introduction) this.#owner.meet(this.#introductions.receive(this.scope.clock.now(), introduction));
   }
 
   #tick(): void {
@@ -272,7 +272,7 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
     const isSeeking = this.#owner.isSeeking();
     const isWaiting = !this.hasIntroduced || (isSeeking && (this.#nextPiece > 0 || this.blobs?.isWaiting === true));
     const wasSilent = liveness.isSilent;
-    liveness.tick(link.arrivedBytes ?? this.#heardBytes, isWaiting);
+    liveness.tick(link.arrivedBytes ?? this.#receivedBytes, isWaiting);
     if (liveness.isSilent && !wasSilent && this.isEstablished) this.#owner.stalled();
     // While we wait for an answer, our silence tells the peer that the link may be dead.
     if (!isWaiting && liveness.ageTicks % HEARTBEAT_TICKS === 0) this.#out.keepAlive();
@@ -311,14 +311,14 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
       });
       // The metadata may have arrived since our handshake.
       if (holder.status.hasInfo) this.blobs.tellStatus();
-      this.blobs.hear(blobs);
+      this.blobs.receive(blobs);
       if (!this.blobs.status) this.end(NOT_OFFERED, 'peer');
       return;
     }
     if (!this.#owner.isSeeking()) return;
     this.#number = extensions.get(UT_METADATA);
     if (!this.#number || metadataBytes === 0) this.end(NOT_OFFERED, 'peer');
-    else if (metadataBytes <= this.#owner.maxBytes()) this.#owner.offered();
+    else if (metadataBytes <= this.#owner.maxBytes()) this.#owner.metadataAvailable();
     else {
       this.#owner.tooLong();
       this.end(TOO_LONG, 'peer');

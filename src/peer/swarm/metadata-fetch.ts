@@ -28,8 +28,8 @@ import { WANTED_NEIGHBOURS } from './neighbours/neighbour-graph.ts';
  */
 export const MAX_ASKED = 5;
 /** Many known peers are gone, and some never answer. After this time, others are asked too. */
-const PATIENCE_TICKS = 2;
-const PATIENCE_MS = 1_000 * PATIENCE_TICKS;
+const SLOW_AFTER_TICKS = 2;
+const SLOW_AFTER_MS = 1_000 * SLOW_AFTER_TICKS;
 const MAX_ASKED_WITH_SILENT = 20;
 /** Peers that have connected to us and are asked, and the part of them that may have one address. */
 export const MAX_INCOMING = 10;
@@ -37,7 +37,7 @@ export const MAX_INCOMING_OF_HOST = 3;
 /** Connections to peers that look for the metadata too. They do not count for the limits above. */
 export const MAX_SEEKERS = 12;
 /** Wait before looking for candidates again after all were tried. */
-const LOOK_AGAIN_MS = 500;
+const REDIAL_MS = 500;
 /**
  * Longer metadata of which we have an earlier version is not fetched whole immediately: a peer may come that sends the
  * difference.
@@ -83,7 +83,7 @@ export interface MetadataFetchOptions {
  */
 export class MetadataFetch implements BlobHolder, LinkOwner {
   readonly server: BlobServer;
-  /** True once a peer has said that it has a manifest of the content, or that it has heard of one. */
+  /** True once a peer has said that it has a manifest of the content, or that it knows of one. */
   isManifestNamed = false;
   /** True once a peer has said that the metadata is longer than `maxBytes`. */
   isSaidTooLong = false;
@@ -130,7 +130,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
     if (!this.#isSeeking) return false;
     const { candidates } = this.#options;
     const seekers = this.#outgoing().filter(({ isSeeker }) => isSeeker);
-    const recent = candidates.busySince(this.#scope.clock.now() - PATIENCE_MS);
+    const recent = candidates.busySince(this.#scope.clock.now() - SLOW_AFTER_MS);
     const asked = recent.filter(({ endpoint }) => !seekers.some((each) => isAt(each, endpoint)));
     return candidates.busy - seekers.length < MAX_ASKED_WITH_SILENT && asked.length < MAX_ASKED;
   }
@@ -140,7 +140,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
     // Only if all of them have said that they lack the metadata do they give way to others.
     const hasHope = nearby.some(({ isSeeker }) => !isSeeker);
     const neighbours = nearby
-      .filter(({ liveness }) => hasHope || liveness.ageTicks < PATIENCE_TICKS)
+      .filter(({ liveness }) => hasHope || liveness.ageTicks < SLOW_AFTER_TICKS)
       .map(({ endpoint, link }) => endpoint ?? link.remote);
     return { neighbours, wanted: WANTED_NEIGHBOURS };
   }
@@ -163,7 +163,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
   async run(): Promise<Uint8Array | undefined> {
     const asking = this.#scope.child();
     this.#asking = asking;
-    asking.every(LOOK_AGAIN_MS, this.#options.dial);
+    asking.every(REDIAL_MS, this.#options.dial);
     this.#options.dial();
     if (!asking.isClosed) await once(asking.signal, 'abort');
     this.#search.close();
@@ -251,7 +251,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
     return incoming.length < MAX_INCOMING && ofHost.length < MAX_INCOMING_OF_HOST;
   }
 
-  #offered(conversation: MetadataConversation): void {
+  #metadataAvailable(conversation: MetadataConversation): void {
     const waitMs = this.#beganMs + BEFORE_WHOLE_MS - this.#scope.clock.now();
     const request = () => conversation.requestMetadata();
     if (waitMs <= 0 || conversation.totalBytes <= WHOLE_BYTES) request();
@@ -275,7 +275,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
       tooLong: () => {
         this.isSaidTooLong = true;
       },
-      offered: () => this.#offered(conversation),
+      metadataAvailable: () => this.#metadataAvailable(conversation),
       received: (bytes) => {
         this.#plainBytes += bytes;
       },
@@ -355,7 +355,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
       },
       trees: this.server.trees,
       channels: () => [...this.#conversations].flatMap((each) => each.blobs ?? []),
-      offerOf: ({ status }) => (status?.hasInfo ? this.#sha1 : undefined),
+      advertisedBy: ({ status }) => (status?.hasInfo ? this.#sha1 : undefined),
       isSeeking: ({ status }) => status?.hasInfo === false,
       isMeeting: () => candidates.busy > this.#outgoing().filter(({ hasIntroduced }) => hasIntroduced).length,
       base: async (channel) => {
@@ -393,7 +393,7 @@ function isAt({ endpoint }: MetadataConversation, { host, port }: PeerEndpoint):
  */
 function isDuplicateOf(conversation: MetadataConversation, other: MetadataConversation): boolean {
   const { link, liveness } = other;
-  return areTwins(conversation, other) && link.incoming && link.isNearby && liveness.ageTicks < PATIENCE_TICKS;
+  return areTwins(conversation, other) && link.incoming && link.isNearby && liveness.ageTicks < SLOW_AFTER_TICKS;
 }
 
 function areTwins(a: MetadataConversation, b: MetadataConversation): boolean {

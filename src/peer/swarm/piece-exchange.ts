@@ -8,21 +8,21 @@ import { DamageCheck } from './damage-check.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import { FirstCopy } from './first-copy.ts';
+import { HaveSender } from './have-sender.ts';
 import { type JobOwner, JobSize } from './job-size.ts';
 import type { Judge } from './judge.ts';
-import type { PartialOffer } from './partial/partial-upload.ts';
 import type { GapFiller } from './partial/partial-source.ts';
 import { PartialSources } from './partial/partial-sources.ts';
+import type { PartialUpload } from './partial/partial-upload.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
-import { PieceNews } from './have-sender.ts';
 import { RequestPlanner } from './request-planner.ts';
 import { type DemandOwner, SeederDemand } from './seeder-demand.ts';
-import { EXCHANGE_NUMBERS, OFFERS, parseDemand } from './session/exchange-messages.ts';
+import { EXCHANGE_NUMBERS, parseDemand, SUPER_SEEDING } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
 import { UploadSlots } from './upload-slots.ts';
 import { type UploadedContent, Uploader } from './uploader.ts';
-import { AirSparing } from './wireless/wired-preference.ts';
+import { WiredPreference } from './wireless/wired-preference.ts';
 
 /** See `Connections`. */
 interface ExchangeOwner extends DemandOwner, JobOwner {
@@ -32,7 +32,7 @@ interface ExchangeOwner extends DemandOwner, JobOwner {
   readonly downMeter: SpeedMeter;
   readonly upMeter: SpeedMeter;
   readonly compression: ContentCompression | undefined;
-  helloHeard(): void;
+  helloReceived(): void;
 }
 
 interface ExchangeOptions {
@@ -47,7 +47,7 @@ export interface ExchangeParts {
   /** Called when all blocks of a piece have arrived. */
   readonly pieceArrived: (piece: number) => void;
   /** Undefined in simulations, which have no files. */
-  readonly partial?: { readonly offer: PartialOffer; readonly filler: GapFiller };
+  readonly partial?: { readonly upload: PartialUpload; readonly filler: GapFiller };
 }
 
 /** Decides who sends which pieces to whom, among the connections of one content. */
@@ -60,20 +60,20 @@ export class PieceExchange {
   readonly #owner: ExchangeOwner;
   readonly #parts: ExchangeParts;
   readonly #job: JobSize;
-  readonly #air: AirSparing;
+  readonly #wired: WiredPreference;
   readonly #partialSources: PartialSources | undefined;
-  /** Undefined until a peer must hear of a new piece, which never happens for most contents. */
-  #news: PieceNews | undefined;
+  /** Undefined until a peer must be told of a new piece, which never happens for most contents. */
+  #haves: HaveSender | undefined;
 
   constructor(owner: ExchangeOwner, options: ExchangeOptions, parts: ExchangeParts) {
     const { download, sessions, sources, downMeter } = owner;
     this.#owner = owner;
     this.#parts = parts;
     // As after a new peer's hello, all receivers that have no neighbours yet are introduced.
-    this.#job = new JobSize(owner, () => owner.helloHeard());
-    this.#air = new AirSparing(owner, (seeder) => this.demand.isNeeded(seeder));
-    this.demand = new SeederDemand(owner, this.#air);
-    this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, this.demand, this.#air);
+    this.#job = new JobSize(owner, () => owner.helloReceived());
+    this.#wired = new WiredPreference(owner, (seeder) => this.demand.isNeeded(seeder));
+    this.demand = new SeederDemand(owner, this.#wired);
+    this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, this.demand, this.#wired);
     this.#partialSources = parts.partial && new PartialSources(owner, parts.partial.filler);
     this.firstCopy = new FirstCopy(download, this.#job);
     this.uploadSlots = new UploadSlots(download, sessions, {
@@ -108,8 +108,8 @@ export class PieceExchange {
 
   /** Call this every second. */
   tick(nowMs: number): void {
-    this.#news?.flush();
-    this.#parts.partial?.offer.tell(this.#owner.sessions.values());
+    this.#haves?.flush();
+    this.#parts.partial?.upload.tell(this.#owner.sessions.values());
     this.#partialSources?.tick(nowMs);
     this.planner.tick(nowMs);
     this.uploadSlots.tick(nowMs);
@@ -120,14 +120,14 @@ export class PieceExchange {
     const { download, sessions } = this.#owner;
     if (sessions.size === 0) return;
     for (const session of sessions.values()) session.pieces.gotHere(piece);
-    this.#news ??= new PieceNews(download, sessions);
-    this.#news.add(piece);
+    this.#haves ??= new HaveSender(download, sessions);
+    this.#haves.add(piece);
     if (download.have.isFull) for (const session of sessions.values()) session.tellComplete();
   }
 
   pieceRemoved(piece: number): void {
     this.firstCopy.end();
-    this.#news?.flush();
+    this.#haves?.flush();
     for (const { extensions, uploads } of this.#owner.sessions.values()) {
       extensions.tellDontHave(piece);
       uploads.pieceRemoved(piece);
@@ -141,8 +141,8 @@ export class PieceExchange {
   /** Frees the memory that only transfers need. */
   shrink(): void {
     this.uploader.shrink();
-    this.#news?.flush();
-    this.#news = undefined;
+    this.#haves?.flush();
+    this.#haves = undefined;
   }
 
   // ---- Events of sessions ----
@@ -153,25 +153,25 @@ export class PieceExchange {
     if (isHiding) this.firstCopy.enter(session);
     // A nearby peer is unchoked within a round trip, and scattered pieces would only break up its runs.
     else if (!session.isNearby || !isSwarmkeeper(session.peerId!))
-      session.uploads.offerPieces(session.link.remote.host);
+      session.uploads.allowFastPieces(session.link.remote.host);
   }
 
   /** The peer has named its extensions. */
   introduced(session: PeerSession): void {
     this.firstCopy.introduced(session);
     this.demand.introduced(session);
-    if (this.#air.takesAll(session)) this.planner.update(session);
+    if (this.#wired.takesAll(session)) this.planner.update(session);
   }
 
   /** An end of the session has proved to be wireless. */
-  airFound(session: PeerSession): void {
-    this.#air.enter(session);
+  foundWireless(session: PeerSession): void {
+    this.#wired.enter(session);
     if (session.medium === 'wireless') this.#job.laptopMet();
   }
 
-  heard(session: PeerSession, extension: number, payload: Uint8Array): void {
-    if (extension === EXCHANGE_NUMBERS.get(OFFERS)) this.firstCopy.demanded(session, parseDemand(payload));
-    else if (extension === EXCHANGE_NUMBERS.get(SK_PARTIAL)) this.#partialSources?.hear(session, parseGaps(payload));
+  extensionReceived(session: PeerSession, extension: number, payload: Uint8Array): void {
+    if (extension === EXCHANGE_NUMBERS.get(SUPER_SEEDING)) this.firstCopy.demanded(session, parseDemand(payload));
+    else if (extension === EXCHANGE_NUMBERS.get(SK_PARTIAL)) this.#partialSources?.receive(session, parseGaps(payload));
   }
 
   rejected(session: PeerSession, piece: number): void {
@@ -181,7 +181,7 @@ export class PieceExchange {
   piecesChanged(session: PeerSession): void {
     if (this.#owner.download.have.isFull && session.pieces.bits.isFull) this.firstCopy.spread();
     else this.planner.update(session);
-    if (session.out.hasBatch) this.#news?.tell(session);
+    if (session.out.hasBatch) this.#haves?.tell(session);
   }
 
   blockArrived(source: BlockSource, block: Block, others: readonly PeerNumber[]): void {
@@ -190,16 +190,16 @@ export class PieceExchange {
     for (const number of others) sources.get(number)?.requests.cancel(block);
     if (download.picker.active(block.piece)?.isComplete) this.#parts.pieceArrived(block.piece);
     this.planner.blockArrived(source, block.length);
-    this.#air.blockArrived(source, block.length);
+    this.#wired.blockArrived(source, block.length);
     this.firstCopy.end();
   }
 
   left(session: PeerSession): void {
     this.uploader.waiting.forget(session);
-    this.#news?.forget(session);
+    this.#haves?.forget(session);
     this.firstCopy.leave(session);
     this.demand.leave(session);
-    this.#air.leave(session);
+    this.#wired.leave(session);
     this.#job.left();
     this.#partialSources?.leave(session);
     const { scope, download } = this.#owner;

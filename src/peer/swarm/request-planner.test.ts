@@ -37,7 +37,7 @@ function setting(maxActive = PIECES) {
       update() {},
       intakeChanged() {},
       askable: ({ pieces }) => pieces.bits,
-      isOffering: () => false,
+      isAssigning: () => false,
       isNeeded: () => false,
     },
     {

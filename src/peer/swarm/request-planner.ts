@@ -11,7 +11,7 @@ import type { PeerNumber } from './picking/active-piece.ts';
 import { LONG_SECONDS, type PickFor } from './picking/piece-picker.ts';
 import type { SeederDemand } from './seeder-demand.ts';
 import { SLOW_BLOCK_MS } from './session/block-arrival.ts';
-import type { AirSparing } from './wireless/wired-preference.ts';
+import type { WiredPreference } from './wireless/wired-preference.ts';
 
 /** A peer that has had no blocks of its own to send for this long may be asked for those that slower peers still owe us. */
 export const STARVING_MS = 2_000;
@@ -33,8 +33,8 @@ const COMPRESSED_BLOCK_BYTES = 128 * 1024;
 /** The weight of the latest turn in the usual burst. */
 const LATEST_WEIGHT = 1 / 8;
 
-type Demand = Pick<SeederDemand, 'update' | 'intakeChanged' | 'askable' | 'isOffering' | 'isNeeded'>;
-type Air = Pick<AirSparing, 'room' | 'isLeftOut' | 'takesAll' | 'goesInOrder' | 'asked'>;
+type Demand = Pick<SeederDemand, 'update' | 'intakeChanged' | 'askable' | 'isAssigning' | 'isNeeded'>;
+type Wired = Pick<WiredPreference, 'room' | 'isLeftOut' | 'takesAll' | 'goesInOrder' | 'asked'>;
 
 /** Decides which sources we are interested in, and how much to request from each. `PiecePicker` chooses the blocks. */
 export class RequestPlanner {
@@ -43,7 +43,7 @@ export class RequestPlanner {
   readonly #judge: Judge;
   readonly #downMeter: SpeedMeter;
   readonly #demand: Demand;
-  readonly #air: Air;
+  readonly #wired: Wired;
   #endgame: Timer | undefined;
   /** Sources whose blocks have arrived in this turn of the event loop. */
   readonly #delivering = new LazySet<BlockSource>();
@@ -60,7 +60,7 @@ export class RequestPlanner {
   /**
    * @param downMeter measures the data from all peers
    * @param demand says which of its pieces a source may be asked for now
-   * @param air keeps requests away from wireless sources
+   * @param wired keeps requests away from wireless sources
    */
   constructor(
     download: DownloadStatus,
@@ -68,9 +68,9 @@ export class RequestPlanner {
     judge: Judge,
     downMeter: SpeedMeter,
     demand: Demand,
-    air: Air,
+    wired: Wired,
   ) {
-    this.#air = air;
+    this.#wired = wired;
     this.#demand = demand;
     this.#downMeter = downMeter;
     this.#download = download;
@@ -143,12 +143,13 @@ export class RequestPlanner {
     if (!requests.amInterested || !isInteresting) return;
     if ((requests.isChoking && requests.allowedPieces.size === 0) || !this.mayRequest()) return;
     const now = this.#download.now();
-    const takesAll = this.#air.takesAll(source);
-    const isOffered = !takesAll && this.#demand.isOffering(source);
-    const airRoom = isOffered ? Number.POSITIVE_INFINITY : this.#air.room(source);
-    if (airRoom === 0) return;
-    const budget = this.#budgetOf(source, now, isOffered);
-    const { bytes: room, requestBytes } = this.#suitedTo(source, { ...budget, bytes: Math.min(budget.bytes, airRoom) });
+    const takesAll = this.#wired.takesAll(source);
+    const isAssigned = !takesAll && this.#demand.isAssigning(source);
+    const wirelessRoom = isAssigned ? Number.POSITIVE_INFINITY : this.#wired.room(source);
+    if (wirelessRoom === 0) return;
+    const budget = this.#budgetOf(source, now, isAssigned);
+    const capped = { ...budget, bytes: Math.min(budget.bytes, wirelessRoom) };
+    const { bytes: room, requestBytes } = this.#suitedTo(source, capped);
     if (room <= 0) return;
     const allowance = this.#judge.allowance(source, this.#sources);
     // Otherwise a suspect could send any amount before the first verdict.
@@ -167,7 +168,7 @@ export class RequestPlanner {
       isSuspect: Number.isFinite(allowance),
       isLate: (sender: PeerNumber) => isLate(this.#sources.get(sender), now),
       run: source.run,
-      isInOrder: this.#air.goesInOrder(source),
+      isInOrder: this.#wired.goesInOrder(source),
     };
     const blocks = picker.pick(wanted);
     this.#waitsForStore ||= picker.room <= 0;
@@ -180,7 +181,7 @@ export class RequestPlanner {
     const mayRepeat = idleMs >= (isEndgame ? ENDGAME_MS : STARVING_MS);
     const asked = mayRepeat ? picker.pickAgain(wanted) : blocks;
     requests.send(now, asked);
-    if (asked.length > 0) this.#air.asked(source, isOffered);
+    if (asked.length > 0) this.#wired.asked(source, isAssigned);
     if (isEndgame && !mayRepeat) this.#planEndgame();
     const isBlocked = idleMs >= this.#blockedMs && requests.pipeline.requests === 0 && !wanted.isSuspect;
     if (isBlocked) this.#makeRoom(source, wanted);
@@ -194,10 +195,11 @@ export class RequestPlanner {
     this.#delivering.clear();
   }
 
-  #budgetOf(source: BlockSource, nowMs: number, isOffered: boolean): RequestBudget {
+  #budgetOf(source: BlockSource, nowMs: number, isAssigned: boolean): RequestBudget {
     const { pipeline, isSnubbing } = source.requests;
-    // The seeder limits its offers itself, and the whole crowd waits for them. Its recent speed to us means little.
-    if (isOffered && !isSnubbing) {
+    // The seeder limits its assignments itself, and the whole crowd waits for them. Its recent speed to us means
+    // little.
+    if (isAssigned && !isSnubbing) {
       const { requestBytes } = source;
       const room = source.room(nowMs, Number.POSITIVE_INFINITY, requestBytes);
       return { bytes: Math.max(room, pipeline.room(undefined, requestBytes)), requestBytes };
@@ -241,7 +243,7 @@ export class RequestPlanner {
   #pending(nowMs: number, isNearby: boolean): number[] {
     const pending: number[] = [];
     for (const source of this.#sources.values()) {
-      if (!this.#air.isLeftOut(source)) pending.push(isNearby && !source.isNearby ? 0 : source.counted(nowMs));
+      if (!this.#wired.isLeftOut(source)) pending.push(isNearby && !source.isNearby ? 0 : source.counted(nowMs));
     }
     return pending;
   }
@@ -285,7 +287,7 @@ export class RequestPlanner {
   }
 
   #isInteresting(source: BlockSource): boolean {
-    return source.pieces.isInteresting || this.#air.takesAll(source);
+    return source.pieces.isInteresting || this.#wired.takesAll(source);
   }
 
   #setInterest(source: BlockSource): void {

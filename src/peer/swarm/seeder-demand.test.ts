@@ -24,7 +24,7 @@ function receiver() {
     now: clock.now,
   };
   const owner = { download, sources, planner, downMeter: new SpeedMeter(0), isMeeting: false };
-  const demand: SeederDemand = new SeederDemand(owner as unknown as DemandOwner, { refusesOffers: () => false });
+  const demand: SeederDemand = new SeederDemand(owner as unknown as DemandOwner, { refusesAssignments: () => false });
   const told: Demand[] = [];
   const meet = (kind: 'leecher' | 'seeder' | 'hiding seeder') => {
     const session = {
@@ -37,7 +37,7 @@ function receiver() {
     demand.introduced(session);
     return session;
   };
-  /** Meets a seeder that offers one piece, and then announces all. */
+  /** Meets a seeder that assigns one piece, and then announces all. */
   const afterFirstCopy = () => {
     const seeder = meet('hiding seeder');
     seeder.pieces.bits.add(3);
@@ -62,7 +62,7 @@ function periodsUntilAsked({ neighbours, share }: { neighbours: number; share: n
 }
 
 describe('A receiver asks a seeder that hides its pieces', () => {
-  it('for offers, as soon as it may request them', () => {
+  it('for assignments, as soon as it may request them', () => {
     const { planner, demand, told, meet } = receiver();
     planner.mayRequest = () => false;
     const seeder = meet('hiding seeder');
@@ -70,7 +70,7 @@ describe('A receiver asks a seeder that hides its pieces', () => {
     planner.mayRequest = () => true;
     demand.update(seeder);
     demand.update(seeder);
-    assert.deepEqual(told, ['offers']);
+    assert.deepEqual(told, ['assigned']);
   });
 
   it('for nothing while a neighbour has everything, until that one leaves it waiting', () => {
@@ -79,17 +79,17 @@ describe('A receiver asks a seeder that hides its pieces', () => {
     meet('hiding seeder');
     assert.deepEqual(told, []);
     clock.tick(PERIOD_MS);
-    assert.deepEqual(told, ['offers']);
+    assert.deepEqual(told, ['assigned']);
   });
 
   it('for everything once a web seed sends, which would be ahead of each offer', () => {
     const { demand, told, meet } = receiver();
     const webSeed = Object.assign(meet('seeder'), { hidesPieces: false, run: new PieceRun() });
     const seeder = meet('hiding seeder');
-    assert.deepEqual(told, ['offers']);
+    assert.deepEqual(told, ['assigned']);
     webSeed.downMeter.add(0, 1);
     demand.update(seeder);
-    assert.deepEqual(told, ['offers', 'everything']);
+    assert.deepEqual(told, ['assigned', 'everything']);
   });
 
   it('for everything if it wants only some files', () => {
@@ -103,7 +103,7 @@ describe('A receiver asks a seeder that hides its pieces', () => {
     const { told, meet } = receiver();
     meet('hiding seeder');
     meet('hiding seeder');
-    assert.deepEqual(told, ['offers', 'everything', 'everything']);
+    assert.deepEqual(told, ['assigned', 'everything', 'everything']);
   });
 });
 

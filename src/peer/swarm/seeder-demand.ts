@@ -6,9 +6,9 @@ import type { DownloadStatus } from './download-status.ts';
 import { IntakeLoad } from './exchange/intake-load.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
-import { type Demand, encodeDemand, OFFERS } from './session/exchange-messages.ts';
+import { type Demand, encodeDemand, SUPER_SEEDING } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
-import type { AirSparing } from './wireless/wired-preference.ts';
+import type { WiredPreference } from './wireless/wired-preference.ts';
 
 /** The other sources are judged at this interval. */
 export const PERIOD_MS = 250;
@@ -16,12 +16,12 @@ export const PERIOD_MS = 250;
 const BUSY_LOAD = 0.08;
 /**
  * The load falls at most by this factor in a period. In a busy crowd, neighbours often pause for a moment, for example
- * to switch an update in. A seeder that is needed once supplies most of the rest, so one quiet period must not decide.
+ * to finish their files. A seeder that is needed once supplies most of the rest, so one quiet period must not decide.
  */
 const LOAD_DECAY = 0.5;
 /**
  * In a crowd larger than this, each further machine makes a receiver wait longer before it needs the seeder. The larger
- * the crowd, the less the seeder can give each machine, and the more machines lose their patience at the same moment.
+ * the crowd, the less the seeder can give each machine, and the more machines turn to it at the same moment.
  */
 const SMALL_CROWD = 6;
 const QUIET_PERIODS_PER_MACHINE = 2;
@@ -37,12 +37,12 @@ export interface DemandOwner {
   readonly planner: { mayRequest(): boolean; fill(source: BlockSource): void };
 }
 
-/** A seeder that makes offers, or has made them. */
+/** A seeder that assigns pieces, or has done so. */
 interface Seeder {
   readonly session: PeerSession;
   demand: Demand;
-  /** Defined once it has announced all pieces: those that it had offered before. */
-  offered: Bitfield | undefined;
+  /** Defined once it has announced all pieces: those that it had assigned to us before. */
+  assigned: Bitfield | undefined;
   /** Defined from the moment at which we first spare it. */
   watch: { readonly load: IntakeLoad; readonly timer: Timer } | undefined;
   /** True if the other sources have not kept us busy lately. */
@@ -50,31 +50,31 @@ interface Seeder {
 }
 
 /**
- * The receiver's rule: take from the seeder of the first copy only what it offers, unless the other sources leave us
+ * The receiver's rule: take from the seeder of the first copy only what it assigns, unless the other sources leave us
  * waiting. Only the receiver can tell. To the seeder, a machine that is short of CPU time looks like one with
  * slow neighbours, but more copies help only the second.
  */
 export class SeederDemand {
   readonly #owner: DemandOwner;
-  readonly #air: Pick<AirSparing, 'refusesOffers'>;
+  readonly #wired: Pick<WiredPreference, 'refusesAssignments'>;
   readonly #seeders = new LazyMap<BlockSource, Seeder>();
 
-  constructor(owner: DemandOwner, air: Pick<AirSparing, 'refusesOffers'>) {
+  constructor(owner: DemandOwner, wired: Pick<WiredPreference, 'refusesAssignments'>) {
     this.#owner = owner;
-    this.#air = air;
+    this.#wired = wired;
   }
 
   /** The peer has named its extensions. */
   introduced(session: PeerSession): void {
-    if (!session.hidesPieces || session.pieces.bits.isFull || !session.extensions.supports(OFFERS)) return;
-    this.#seeders.set(session, { session, demand: 'nothing', offered: undefined, watch: undefined, isNeeded: false });
+    if (!session.hidesPieces || session.pieces.bits.isFull || !session.extensions.supports(SUPER_SEEDING)) return;
+    this.#seeders.set(session, { session, demand: 'nothing', assigned: undefined, watch: undefined, isNeeded: false });
     for (const source of this.#seeders.keys()) this.#owner.planner.fill(source);
   }
 
   /** Call this before the pieces of a HAVE ALL are counted. */
   revealed(session: PeerSession): void {
     const seeder = this.#seeders.get(session);
-    if (seeder) seeder.offered = Bitfield.fromWire(session.pieces.bits.bytes, session.pieces.bits.size);
+    if (seeder) seeder.assigned = Bitfield.fromWire(session.pieces.bits.bytes, session.pieces.bits.size);
   }
 
   leave(source: BlockSource): void {
@@ -95,16 +95,17 @@ export class SeederDemand {
     const seeder = this.#seeders.get(source);
     if (!seeder || !this.#owner.planner.mayRequest()) return;
     const demand = this.#demandOf(seeder);
-    if (demand !== seeder.demand && !seeder.offered) seeder.session.extensions.send(OFFERS, encodeDemand(demand));
+    const mustTell = demand !== seeder.demand && !seeder.assigned;
+    if (mustTell) seeder.session.extensions.send(SUPER_SEEDING, encodeDemand(demand));
     seeder.demand = demand;
     if (demand === 'everything') this.leave(source);
-    else if (demand === 'nothing' || seeder.offered) seeder.watch ??= this.#watch(seeder);
+    else if (demand === 'nothing' || seeder.assigned) seeder.watch ??= this.#watch(seeder);
   }
 
-  /** Returns whether all that we may request from a source was offered only to us. Others wait for such pieces. */
-  isOffering(source: BlockSource): boolean {
+  /** Returns whether all that we may request from a source was assigned only to us. Others wait for such pieces. */
+  isAssigning(source: BlockSource): boolean {
     const seeder = this.#seeders.get(source);
-    return seeder !== undefined && !seeder.offered;
+    return seeder !== undefined && !seeder.assigned;
   }
 
   /** Returns whether a source is a seeder that makes up for slow neighbours. */
@@ -115,12 +116,12 @@ export class SeederDemand {
   /** Returns the pieces that we may request from a source now. */
   askable(source: BlockSource): Bitfield {
     const seeder = this.#seeders.get(source);
-    if (!seeder?.offered || seeder.isNeeded) return source.pieces.bits;
+    if (!seeder?.assigned || seeder.isNeeded) return source.pieces.bits;
     const { download, sources } = this.#owner;
     const isAlone = sources.size === 1 && !this.#owner.isMeeting;
-    // An offered piece may also have been withdrawn.
+    // An assigned piece may also have been withdrawn.
     const isSpared = !isAlone && download.picker.urgent.size === 0 && source.pieces.bits.isFull;
-    return isSpared ? seeder.offered : source.pieces.bits;
+    return isSpared ? seeder.assigned : source.pieces.bits;
   }
 
   #demandOf({ session, isNeeded }: Seeder): Demand {
@@ -129,14 +130,14 @@ export class SeederDemand {
     let hasOtherSeeder = false;
     for (const source of sources.values()) {
       if (source === session) continue;
-      // Two seeders would offer the same pieces.
+      // Two seeders would assign the same pieces.
       if (source.hidesPieces && !source.pieces.bits.isFull) return 'everything';
-      // Offers go in order, as a web seed does. We would have requested each offered piece from the web seed already.
+      // Pieces are assigned in the order in which a web seed sends them, so we would have requested each already.
       if (source.run && source.downMeter.total > 0) return 'everything';
       hasOtherSeeder ||= source.pieces.bits.isFull && !source.run;
     }
-    if (this.#air.refusesOffers(session)) return 'nothing';
-    return hasOtherSeeder && !isNeeded ? 'nothing' : 'offers';
+    if (this.#wired.refusesAssignments(session)) return 'nothing';
+    return hasOtherSeeder && !isNeeded ? 'nothing' : 'assigned';
   }
 
   #watch(seeder: Seeder): Seeder['watch'] {
@@ -155,7 +156,7 @@ export class SeederDemand {
       const loadByOthers = load.take(download.now(), PERIOD_MS) * Math.max(0, 1 - seederShare);
       recentLoad = Math.max(loadByOthers, recentLoad * LOAD_DECAY);
       quietPeriods = recentLoad < BUSY_LOAD ? quietPeriods + 1 : 0;
-      const isNeeded = quietPeriods > patienceIn(crowdSize(this.#owner, session));
+      const isNeeded = quietPeriods > quietPeriodsFor(crowdSize(this.#owner, session));
       if (isNeeded !== seeder.isNeeded) {
         download.scope.logger.debug(`${download.info.name}: the seeder is ${isNeeded ? 'needed' : 'spared'}`);
       }
@@ -179,6 +180,6 @@ function crowdSize({ sources, downMeter }: DemandOwner, seeder: PeerSession): nu
 }
 
 /** Returns the quiet periods that a receiver waits before it needs the seeder. */
-function patienceIn(crowd: number): number {
+function quietPeriodsFor(crowd: number): number {
   return Math.min(Math.max(0, crowd - SMALL_CROWD) * QUIET_PERIODS_PER_MACHINE, MOST_QUIET_PERIODS);
 }

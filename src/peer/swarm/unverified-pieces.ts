@@ -15,7 +15,7 @@ interface StoredContent {
 }
 
 /** The pieces of a download that may be on the disk, but must be hashed before they count, and the progress of that. */
-export class DoubtfulPieces {
+export class UnverifiedPieces {
   readonly pieces: Bitfield;
   /** Bytes hashed since the last `check` began, and the speed. */
   meter: SpeedMeter;
@@ -30,7 +30,7 @@ export class DoubtfulPieces {
   }
 
   /**
-   * Hashes the pieces. A piece is no longer doubtful afterwards, whether it is right or wrong.
+   * Hashes the pieces. Each piece leaves the set, whether it is right or wrong.
    * @param signal once it aborts, the remaining pieces wait for the next call
    * @param onRight is called for each piece that is right
    * @throws {StoreError} once no piece is being hashed any more

@@ -44,7 +44,7 @@ export class UploadSlots {
     let laptops = 0;
     for (const session of this.#sessions.values()) {
       if (!session.isNearby || !session.uploads.isInterested) continue;
-      // A laptop that we choke would turn to other laptops, and those bytes would cross the air twice.
+      // A laptop that we choke would turn to other laptops, and those bytes would cross the Wi-Fi channel twice.
       if (session.medium === 'wireless' && !session.extensions.medium.isWirelessHere) laptops++;
       else nearby++;
     }

@@ -48,7 +48,7 @@ export interface UploaderOptions {
   readonly pieceLength: number;
   readonly limiter: RateLimiter;
   readonly scope: Scope;
-  /** Hears of each block before it is read. */
+  /** Is called for each block before it is read. */
   readonly damage?: { uploading(session: PeerSession, first: Block, bytes: number): void };
   /** Defined if any session has `compression`. */
   readonly compression?: Pick<ContentCompression, 'framesOf' | 'savedUp'> | undefined;
@@ -137,7 +137,7 @@ export class Uploader {
     else clock.soon(() => this.#finishRun(session, inUse));
   }
 
-  /** Looks at a sample, so that a video still goes straight from its file. An uncached run must be read anyway. */
+  /** Checks a sample, so that a video still goes straight from its file. An uncached run must be read anyway. */
   #mayShrink(run: readonly Block[], inUse: BufferInUse): boolean {
     if (bytesOf(run) < SAMPLE_BYTES) return false;
     const sample = inUse.bytes.subarray(0, SAMPLE_BYTES);

@@ -25,58 +25,58 @@ test('only a higher number of the same key is newer', () => {
   );
 });
 
-function hearing(content: ContentVersion, ...versions: Version[]): ContentVersion {
-  for (const version of versions) content.hear(encodeVersion(version), false, undefined);
+function receiving(content: ContentVersion, ...versions: Version[]): ContentVersion {
+  for (const version of versions) content.receive(encodeVersion(version), false, undefined);
   return content;
 }
 
 test('a download takes the highest version that its peers name for its own sha1', () => {
   const rolledBack = testVersion(3, testContent('version 1'));
   const ignored = [NEW, { ...OLD, number: 7 }, testVersion(8, { sha1: OLD.sha1, isPrivate: true })];
-  const content = hearing(new ContentVersion(OLD.sha1, {}), OLD, rolledBack, OLD, ...ignored);
+  const content = receiving(new ContentVersion(OLD.sha1, {}), OLD, rolledBack, OLD, ...ignored);
   assert.deepEqual([content.current, content.dispute], [rolledBack, undefined]);
 });
 
 test('replayed versions do not keep the newest one out, and a trusted key may rise without a limit', () => {
   const versions = Array.from({ length: 30 }, (_, i) => testVersion(i + 1, { sha1: OLD.sha1 }));
   const newest = versions.at(-1)!;
-  const content = hearing(new ContentVersion(OLD.sha1, {}), ...versions.slice(0, -1));
-  content.hear(encodeVersion(newest), false, { host: '10.0.0.1', port: 1 });
+  const content = receiving(new ContentVersion(OLD.sha1, {}), ...versions.slice(0, -1));
+  content.receive(encodeVersion(newest), false, { host: '10.0.0.1', port: 1 });
   assert.deepEqual(content.current, newest);
   for (const options of [{ publisher: OLD.key }, { listedKey: OLD.key }]) {
-    assert.deepEqual(hearing(new ContentVersion(OLD.sha1, options), ...versions).current, newest);
+    assert.deepEqual(receiving(new ContentVersion(OLD.sha1, options), ...versions).current, newest);
   }
 });
 
 test('if a stranger signs the same sha1, the download trusts neither key, also after a restart, until the user names one', () => {
-  const content = hearing(new ContentVersion(OLD.sha1, {}), STOLEN, OLD);
+  const content = receiving(new ContentVersion(OLD.sha1, {}), STOLEN, OLD);
   assert.match(content.dispute ?? '', new RegExp(`${STOLEN.key} and ${OLD.key}`));
   const restarted = new ContentVersion(OLD.sha1, {});
-  restarted.recall(content.stored, true);
+  restarted.restore(content.stored, true);
   assert.equal(restarted.dispute, content.dispute);
 
   const chosen = new ContentVersion(OLD.sha1, { publisher: OLD.key, claimed: [STOLEN] });
-  chosen.recall(content.stored, true);
-  assert.deepEqual([hearing(chosen, STOLEN).current, chosen.dispute], [OLD, undefined]);
+  chosen.restore(content.stored, true);
+  assert.deepEqual([receiving(chosen, STOLEN).current, chosen.dispute], [OLD, undefined]);
 });
 
 test('the key that the cluster lists counts before any other, and without its version the content is disputed', () => {
-  const content = hearing(new ContentVersion(OLD.sha1, { listedKey: OLD.key }), STOLEN);
+  const content = receiving(new ContentVersion(OLD.sha1, { listedKey: OLD.key }), STOLEN);
   assert.match(content.dispute ?? '', new RegExp(OLD.key));
-  assert.deepEqual([hearing(content, OLD, STOLEN).current, content.dispute], [OLD, undefined]);
+  assert.deepEqual([receiving(content, OLD, STOLEN).current, content.dispute], [OLD, undefined]);
 });
 
 test('a cluster that lists another key later does not replace the stored one', () => {
   const resumed = new ContentVersion(OLD.sha1, { listedKey: STOLEN.key, claimed: [STOLEN] });
-  resumed.recall(encodeVersion(OLD), false);
+  resumed.restore(encodeVersion(OLD), false);
   assert.deepEqual(resumed.current, OLD);
   assert.match(resumed.dispute ?? '', /two publishers/);
 });
 
 test('a stranger changes nothing about a version that is expected, or stored with a complete download', () => {
-  const expected = hearing(new ContentVersion(OLD.sha1, { version: OLD }), STOLEN);
+  const expected = receiving(new ContentVersion(OLD.sha1, { version: OLD }), STOLEN);
   const complete = new ContentVersion(OLD.sha1, { claimed: [STOLEN] });
-  complete.recall(expected.stored, true);
+  complete.restore(expected.stored, true);
   for (const content of [expected, complete]) assert.deepEqual([content.current, content.dispute], [OLD, undefined]);
 });
 

@@ -31,10 +31,10 @@ export type VersionedContent = Pick<Version, 'sha1' | 'manifest' | 'isPrivate'>;
 export type Succession = 'newer' | 'same' | 'older' | 'foreign' | 'conflict';
 
 /** Compares two genuine versions. Only a `newer` one may replace the one that a peer has. */
-export function succession(have: Version, offered: Version): Succession {
-  if (offered.key !== have.key) return 'foreign';
-  if (offered.number !== have.number) return offered.number > have.number ? 'newer' : 'older';
-  return isSameContent(have, offered) ? 'same' : 'conflict';
+export function succession(have: Version, other: Version): Succession {
+  if (other.key !== have.key) return 'foreign';
+  if (other.number !== have.number) return other.number > have.number ? 'newer' : 'older';
+  return isSameContent(have, other) ? 'same' : 'conflict';
 }
 
 export function isSameContent(a: VersionedContent, b: VersionedContent): boolean {

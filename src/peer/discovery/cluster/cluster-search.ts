@@ -88,7 +88,7 @@ export class ClusterSearch {
   readonly #groupAloneMs: number;
   #searches = 0;
   /** Whether any tracker of the network has ever answered, even one that this peer refuses. */
-  #hasHeardAny = false;
+  #hasAnyAnswer = false;
   /** The trackers that have answered and are not refused so far. */
   readonly #promising = new Set<Connection>();
 
@@ -130,9 +130,9 @@ export class ClusterSearch {
       accepted.push(candidate);
       first.resolve(candidate);
     };
-    const heard = (answer: UdpAnswer<'connect'>, isInGroup: boolean) => {
+    const onAnswer = (answer: UdpAnswer<'connect'>, isInGroup: boolean) => {
       const connection = connectionOf(answer, this.#clock.now());
-      this.#hasHeardAny ||= !isLoopback(answer.from.host);
+      this.#hasAnyAnswer ||= !isLoopback(answer.from.host);
       const at = endpointKey(answer.from);
       const key = `${answer.socket.host} ${at} ${isInGroup}`;
       if (!connection || checks.has(key) || checks.size >= MAX_CHECKS || (except && at === endpointKey(except))) return;
@@ -143,8 +143,8 @@ export class ClusterSearch {
       );
     };
     const ways: Ways = {
-      group: this.#transactions.begin('connect', (answer) => heard(answer, true)),
-      elsewhere: this.#transactions.begin('connect', (answer) => heard(answer, this.#sockets.namesGroup(answer.from))),
+      group: this.#transactions.begin('connect', (answer) => onAnswer(answer, true)),
+      elsewhere: this.#transactions.begin('connect', (each) => onAnswer(each, this.#sockets.namesGroup(each.from))),
     };
     this.#searches++;
     try {
@@ -189,14 +189,14 @@ export class ClusterSearch {
     let wideAtMs = this.#clock.now() + widePauseMs;
     let rarelyFromMs = isFirst ? this.#clock.now() + RARELY_AFTER_MS : Number.POSITIVE_INFINITY;
     for (let round = 1, everyMs = FIRST_SEARCH_MS; ; round++) {
-      const { news } = this.#sockets;
+      const { newInstance } = this.#sockets;
       // Without a network, no socket can be opened. Keep trying until it is back.
       await this.#sockets.refresh(signal).catch((error: Error) => this.#network.scope.logger.debug(error.message));
       const startedAtMs = this.#clock.now();
       const isRare = startedAtMs >= rarelyFromMs;
-      const lookout = isFirst && round > 1 && !this.#hasHeardAny ? this.#sockets.lookout : undefined;
-      const spared = lookout?.watchedCards(everyMs) ?? new Set<string>();
-      if (round >= UNANSWERED_ROUND && !signal.aborted) lookout?.tell(spared);
+      const sharedSearch = isFirst && round > 1 && !this.#hasAnyAnswer ? this.#sockets.sharedSearch : undefined;
+      const spared = sharedSearch?.watchedCards(everyMs) ?? new Set<string>();
+      if (round >= UNANSWERED_ROUND && !signal.aborted) sharedSearch?.tell(spared);
       const isWide = startedAtMs >= wideAtMs && !signal.aborted;
       if (isWide) {
         await this.#sockets.widen(spared, signal);
@@ -206,9 +206,9 @@ export class ClusterSearch {
         this.#sockets.askByMdns(spared);
       }
       if (!signal.aborted) for (const socket of this.#sockets.except(spared)) this.#askOn(socket, ways, isWide);
-      const hasNews = await withTimeout(this.#clock, everyMs, signal, news);
-      everyMs = hasNews ? FIRST_SEARCH_MS : Math.min(2 * everyMs, isRare ? RARE_SEARCH_MS : LONGEST_SEARCH_MS);
-      if (hasNews) rarelyFromMs = Math.max(rarelyFromMs, startedAtMs + RARELY_AFTER_MS);
+      const hasNewInstance = await withTimeout(this.#clock, everyMs, signal, newInstance);
+      everyMs = hasNewInstance ? FIRST_SEARCH_MS : Math.min(2 * everyMs, isRare ? RARE_SEARCH_MS : LONGEST_SEARCH_MS);
+      if (hasNewInstance) rarelyFromMs = Math.max(rarelyFromMs, startedAtMs + RARELY_AFTER_MS);
     }
   }
 

@@ -6,7 +6,7 @@ import { encodeServiceQuery } from '../../../net/discovery/service-discovery.ts'
 import { ServiceResolver } from '../../../net/discovery/service-resolver.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { mayAdvertise } from '../../base/named-by-strangers.ts';
-import type { Lookout } from '../local/shared-search.ts';
+import type { SharedSearch } from '../local/shared-search.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { ANY_HOST, type OnDatagram, type RequestSocket } from '../network/request-socket.ts';
 import { addressesOf } from '../trackers/tracker-address.ts';
@@ -40,7 +40,7 @@ export interface ClusterLookup {
   /** Leaves an address on loopback as soon as the same cluster answers in the network, unless the user chose the place. */
   readonly prefersNetwork?: boolean | undefined;
   /** Lets the peers of a crowd take turns in looking for a first tracker. */
-  readonly lookout?: Lookout | undefined;
+  readonly sharedSearch?: SharedSearch | undefined;
 }
 
 /** Remembers the peer's own cluster for the next start. */
@@ -78,7 +78,7 @@ export class ClusterSockets {
   #mdns: ReturnType<Network['borrowMdns']> | undefined;
   /** What multicast DNS has said during this search. */
   #services: ServiceResolver | undefined;
-  #news = Promise.withResolvers<true>();
+  #newInstance = Promise.withResolvers<true>();
   /**
    * Whether the search has become wide. Until then, a machine with IPv4 ignores IPv6 instances, which know only IPv6
    * peers.
@@ -90,7 +90,7 @@ export class ClusterSockets {
     this.#scope = network.scope.child();
     this.#lookup = lookup;
     const onDatagram: OnDatagram = (socket, datagram, from) => {
-      if (from.port === MDNS_GROUP.port) this.#hearService(datagram, from.host);
+      if (from.port === MDNS_GROUP.port) this.#receiveService(datagram, from.host);
       else onReply(socket, datagram, from);
     };
     this.#toGroup = lookup.instances ? undefined : network.askGroup(lookup.group.host, onDatagram);
@@ -106,10 +106,10 @@ export class ClusterSockets {
     return this.#lookup.group;
   }
 
-  /** Undefined if this peer looks for another tracker than its neighbours do, or has heard of one. */
-  get lookout(): Lookout | undefined {
+  /** Undefined if this peer looks for another tracker than its neighbours do, or knows of one. */
+  get sharedSearch(): SharedSearch | undefined {
     const isOwnSearch = this.isByAddress || this.#lookup.name !== undefined || this.#advertised.size > 0;
-    return isOwnSearch ? undefined : this.#lookup.lookout;
+    return isOwnSearch ? undefined : this.#lookup.sharedSearch;
   }
 
   /** Returns the sockets, except those that send to the group on one of these cards. */
@@ -123,8 +123,8 @@ export class ClusterSockets {
   }
 
   /** Resolves when multicast DNS has named another instance, and a socket to it is open. */
-  get news(): Promise<true> {
-    return this.#news.promise;
+  get newInstance(): Promise<true> {
+    return this.#newInstance.promise;
   }
 
   /** Returns the addresses of instances that the socket can reach, as of the last lookup. */
@@ -191,7 +191,7 @@ export class ClusterSockets {
    */
   askByMdns(spared: ReadonlySet<string>): void {
     if (this.#scope.isClosed) return;
-    this.#mdns ??= this.#network.borrowMdns(({ datagram, from }) => this.#hearService(datagram, from));
+    this.#mdns ??= this.#network.borrowMdns(({ datagram, from }) => this.#receiveService(datagram, from));
     const cards = new Set(this.#network.interfaces.chosen.map(({ card }) => card));
     for (const card of cards.difference(spared)) this.#mdns.send(encodeServiceQuery(TRACKER_SERVICE), card);
   }
@@ -207,7 +207,7 @@ export class ClusterSockets {
    * The records say where an instance is (RFC 6763, section 5). Their sender may be a router that reflects them from
    * another network.
    */
-  #hearService(datagram: Uint8Array, from: string): void {
+  #receiveService(datagram: Uint8Array, from: string): void {
     const ignoresIpv6 = !this.#isWide && this.#toGroup?.values().some((each) => !staysHere(each));
     const group = groupText(this.#lookup.group);
     this.#services ??= new ServiceResolver(TRACKER_SERVICE, (query) => this.#mdns?.send(query), this.#scope.clock);
@@ -220,8 +220,8 @@ export class ClusterSockets {
       this.learn([{ host, port }]);
       this.#scope.spawn(async (signal) => {
         await this.#lookUp(signal);
-        this.#news.resolve(true);
-        this.#news = Promise.withResolvers();
+        this.#newInstance.resolve(true);
+        this.#newInstance = Promise.withResolvers();
       });
     }
   }
@@ -229,7 +229,7 @@ export class ClusterSockets {
   async #lookUp(signal: AbortSignal): Promise<readonly Error[]> {
     const { lookUp } = this.#network.machine;
     const failures: Error[] = [];
-    const looked = [...this.#instances.values()].map(async ({ host, port }): Promise<PeerEndpoint[]> => {
+    const lookups = [...this.#instances.values()].map(async ({ host, port }): Promise<PeerEndpoint[]> => {
       const addresses = await addressesOf(host, signal, lookUp, this.#scope.clock).catch((error: Error) => {
         if (!signal.aborted) this.#reportFailure(host, error);
         throw error;
@@ -238,7 +238,7 @@ export class ClusterSockets {
       return addresses.map(({ address }) => ({ host: address, port }));
     });
     const targets: PeerEndpoint[] = [];
-    for (const each of await Promise.allSettled(looked)) {
+    for (const each of await Promise.allSettled(lookups)) {
       if (each.status === 'fulfilled') targets.push(...each.value);
       else failures.push(each.reason);
     }

@@ -20,7 +20,7 @@ export interface Responder {
   readonly isInGroup: boolean;
 }
 
-/** News about which cluster the peer uses. */
+/** An event about which cluster the peer uses. */
 export interface ClusterEvent {
   /**
    * `adopted`: it uses a new cluster of the same name. `returned`: it uses its own again. `ignored`: it does not use one
@@ -107,7 +107,7 @@ export class OwnCluster {
   }
 
   /**
-   * Records that the peer uses this tracker from now on. Returns the news, if its cluster is not the one that it used
+   * Records that the peer uses this tracker from now on. Returns an event, if its cluster is not the one that it used
    * last.
    */
   use({ endpoint: tracker, identity }: Responder): ClusterEvent | undefined {

@@ -6,7 +6,7 @@ export interface CheckedEnd {
   readonly port: number;
   readonly hasUtp: boolean;
   /** Whether datagrams of the other peer arrive at its port. */
-  readonly hasHeard: boolean;
+  readonly hasReceived: boolean;
 }
 
 /** Why two peers in one network cannot connect. */
@@ -49,10 +49,10 @@ export function blockageOf(
       either,
     );
   }
-  if (here.hasHeard && there.hasHeard) return undefined;
-  if (here.hasHeard)
+  if (here.hasReceived && there.hasReceived) return undefined;
+  if (here.hasReceived)
     return verdict('the other machine', 'its firewall seems to block TCP and UDP, even replies', openThere);
-  if (there.hasHeard)
+  if (there.hasReceived)
     return verdict('this machine', 'the firewall of this machine seems to block TCP and UDP, even replies', openHere);
   return verdict('both', 'both firewalls seem to block TCP and UDP, or the network keeps its machines apart', either);
 }

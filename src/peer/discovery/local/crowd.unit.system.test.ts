@@ -70,7 +70,7 @@ test('such downloads are still found, a few at a time, until a hungry asker know
   assert.equal(peers.size, SIZE);
 });
 
-test('other clients hear of a download if no seeder answers it, or if it stays hungry', async (t) => {
+test('other clients learn of a download if no seeder answers it, or if it stays hungry', async (t) => {
   const { network, one, crowd, pass } = await room(t, { hasBep14: true });
   one.add('film');
   await pass(1_000);
@@ -88,7 +88,7 @@ test('other clients hear of a download if no seeder answers it, or if it stays h
   assert.deepEqual(heard, FILM);
 });
 
-test('a crowd that waits for a busy sender does not turn to the first one that loses patience', async (t) => {
+test('a crowd that waits for a busy sender does not turn to the first one that stops waiting', async (t) => {
   const { one, crowd, pass } = await room(t, { hasBep14: true });
   const downloads = crowd.map(({ add }) => add('film', { left: 1_000, isServed: () => true }));
   downloads.push(one.add('film', WANTED));
@@ -171,11 +171,11 @@ test('copies leave a name to the publisher, unless they differ in their sha1 or 
   assert.equal(answers, 3);
 });
 
-test('a search calls the crowd only when it must hear all, and takes nobody for gone however late that is', async (t) => {
+test('a search calls the crowd only when all must answer, and takes nobody for gone however late', async (t) => {
   const { network, one, pass } = await room(t);
   const search = one.neighbours.names.search('film', () => {});
   assert.equal(await pass(2_500), ASK_AT_MS.length);
-  await network.until(search.hearAll(() => false, network.scope.signal));
+  await network.until(search.awaitAll(() => false, network.scope.signal));
   assert.equal(one.neighbours.roster.size, SIZE);
 });
 
@@ -194,7 +194,7 @@ test('a stalled peer repeats its question only once, and peers that it takes for
 test('a crowd shares the search for a tracker, and one that is left alone resumes it', async (t) => {
   const { network, crowd, pass } = await room(t);
   const links = crowd.map(
-    (each) => new ClusterLink(each.network, { group: DEFAULT_GROUP, lookout: each.neighbours.lookout }),
+    (each) => new ClusterLink(each.network, { group: DEFAULT_GROUP, sharedSearch: each.neighbours.sharedSearch }),
   );
   for (const link of links) link.locate(network.scope.signal).catch(ignoreTrackerError);
   const requests = async () => {

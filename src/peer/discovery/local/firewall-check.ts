@@ -57,7 +57,7 @@ export class FirewallCheck implements PeerTransport {
   /** The peers that are being checked, or will be. */
   readonly #watched = new Map<string, Watch>();
   /** When a datagram of each peer arrived last. */
-  readonly #heardAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
+  readonly #receivedAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
   /** Peers that the user was told of, and has not been connected to since. */
   readonly #reported = new RecentMap<string, string>(MAX_REMEMBERED);
   readonly #reports: Allowance;
@@ -69,8 +69,8 @@ export class FirewallCheck implements PeerTransport {
     this.#scope = options.scope;
     this.#reports = new Allowance(REPORTS, options.scope.clock);
     this.#messages = new Allowance(MESSAGES, options.scope.clock);
-    options.transport.onAdmitted?.((by) => this.#heardAtMs.set(formatEndpoint(by), this.#scope.clock.now()));
-    options.mdns.on(TOPIC, (heard) => this.#hear(heard));
+    options.transport.onAdmitted?.((by) => this.#receivedAtMs.set(formatEndpoint(by), this.#scope.clock.now()));
+    options.mdns.on(TOPIC, (received) => this.#receive(received));
   }
 
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
@@ -132,7 +132,7 @@ export class FirewallCheck implements PeerTransport {
     this.#watched.delete(key);
   }
 
-  #hear({ kind, data, host, card, answer }: Heard): void {
+  #receive({ kind, data, host, card, answer }: Heard): void {
     const message = parseNeighbourMessage(data);
     const own = this.#options.own.get(message?.wants?.[0] ?? '');
     if (message?.port === undefined || !own || message.to !== own.content.port) return;
@@ -155,20 +155,20 @@ export class FirewallCheck implements PeerTransport {
   }
 
   #here(other: PeerEndpoint, { content }: OwnContent): CheckedEnd {
-    const heardAtMs = this.#heardAtMs.get(formatEndpoint(other)) ?? Number.NEGATIVE_INFINITY;
+    const receivedAtMs = this.#receivedAtMs.get(formatEndpoint(other)) ?? Number.NEGATIVE_INFINITY;
     return {
       machine: this.#options.machine(),
       port: content.port,
       hasUtp: this.#options.transport.admit !== undefined,
-      hasHeard: this.#scope.clock.now() - heardAtMs < 2 * ROUNDS * ROUND_MS,
+      hasReceived: this.#scope.clock.now() - receivedAtMs < 2 * ROUNDS * ROUND_MS,
     };
   }
 
   /** @param said the other peer's last message; undefined if it did not take part */
   #conclude(endpoint: PeerEndpoint, own: OwnContent, said: NeighbourMessage | undefined): void {
     const key = formatEndpoint(endpoint);
-    const { machine = endpoint.host, hasUtp = false, hasHeard = false } = said ?? {};
-    const there = said && { machine, port: endpoint.port, hasUtp, hasHeard };
+    const { machine = endpoint.host, hasUtp = false, hasReceived = false } = said ?? {};
+    const there = said && { machine, port: endpoint.port, hasUtp, hasReceived };
     const blockage = blockageOf(own.sha1, endpoint, this.#here(endpoint, own), there);
     if (!blockage || this.#reported.has(key) || !this.#reports.take()) return;
     this.#reported.set(key, endpoint.host);

@@ -46,7 +46,7 @@ export interface NearbyList {
 export function serveList(network: Network, own: OwnContents, roster: Roster): void {
   const { mdns, scope } = network;
   const { clock } = scope;
-  // Only the local network hears it, so nobody elsewhere can have pages sent to a forged address.
+  // Only the local network receives it, so nobody elsewhere can have pages sent to a forged address.
   const token = scope.random.bytes(8).toString('hex');
   const answers = new Allowance(LIST_ANSWERS, clock);
   const emptyAnswers = new Allowance(EMPTY_ANSWERS, clock);
@@ -67,7 +67,7 @@ export function serveList(network: Network, own: OwnContents, roster: Roster): v
     if (theirs !== undefined) socket?.send(new Uint8Array(1), { host, port: theirs });
     answer(encodeNeighbourMessage({ machine: network.name, ...page, ...(socket && { port: socket.port, token }) }));
   };
-  mdns.on(TOPIC, (heard) => heard.kind === 'question' && scope.spawn(() => answerFirstPage(heard)));
+  mdns.on(TOPIC, (received) => received.kind === 'question' && scope.spawn(() => answerFirstPage(received)));
 }
 
 /**

@@ -33,7 +33,7 @@ export const DATAGRAMS = { burst: 5, perSecond: 1 / 60 };
 /** Addresses accepted for one content within `EVERY_MS`. Anyone in the network can announce any number. */
 export const MAX_PEERS = 100;
 /** Announces read per second; the rest are ignored. */
-const HEARD = { total: 200, periodMs: 1_000 };
+const RECEIVE_QUOTA = { total: 200, periodMs: 1_000 };
 const TICK_MS = 1_000;
 /** The time that multicast DNS gets to find a seeder first. */
 const SEEDER_MS = 1_000;
@@ -65,7 +65,7 @@ export class LocalDiscovery {
   /** By sha1. */
   readonly #contents = new Map<string, Local>();
   readonly #allowance: Allowance;
-  readonly #heard: Quota;
+  readonly #receiveQuota: Quota;
   readonly #groups: readonly { readonly group: PeerEndpoint; readonly sockets: Sockets<MulticastSocket> }[];
   readonly #opened: Promise<unknown>;
 
@@ -81,13 +81,13 @@ export class LocalDiscovery {
     this.#scope = scope;
     this.#cookie = scope.random.bytes(4).toString('hex');
     this.#allowance = new Allowance(DATAGRAMS, scope.clock);
-    this.#heard = new Quota(HEARD, scope.clock);
+    this.#receiveQuota = new Quota(RECEIVE_QUOTA, scope.clock);
     this.#groups = groups.map((group) => {
       const hosts = () =>
         network.interfaces.listening.flatMap(({ address }) =>
           familyOf(address) === familyOf(group.host) ? address : [],
         );
-      return { group, sockets: network.joinGroup(group, (...heard) => this.#hear(...heard), hosts) };
+      return { group, sockets: network.joinGroup(group, (...received) => this.#receive(...received), hosts) };
     });
     this.#opened = this.#open();
     network.onMoved(() => scope.spawn(() => this.#moved()));
@@ -144,7 +144,7 @@ export class LocalDiscovery {
   /** Sends what is due, as far as the limit allows. */
   #send(): void {
     const now = this.#scope.clock.now();
-    // With many contents the allowance is always used up, so they are looked through only once for each datagram.
+    // With many contents the allowance is always used up, so they are scanned only once for each datagram.
     if (this.#allowance.left < 1 || this.#groups.every(({ sockets }) => sockets.values().length === 0)) return;
     for (const local of this.#contents.values()) {
       if (local.dueAtMs <= now && (local.events.isServed?.() || local.hasSeeder?.())) this.#postpone(local, SECOND_MS);
@@ -186,10 +186,10 @@ export class LocalDiscovery {
     }
   }
 
-  #hear(datagram: Uint8Array, { host }: PeerEndpoint, on: string): void {
+  #receive(datagram: Uint8Array, { host }: PeerEndpoint, on: string): void {
     // The system passes datagrams of all interfaces to each socket of the group. Only the interface's own counts.
     const link = this.#network.interfaces.listening.find(({ address }) => address === on);
-    if (!link?.reaches(host) || !this.#heard.take()) return;
+    if (!link?.reaches(host) || !this.#receiveQuota.take()) return;
     let announce: LocalAnnounce;
     try {
       announce = parseLocalAnnounce(datagram);

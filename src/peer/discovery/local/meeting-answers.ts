@@ -27,7 +27,7 @@ const MAX_STAND_INS = 1_000;
 /** Another peer's question, as far as it concerns one content. */
 export interface Inquiry {
   readonly own: OwnContent;
-  readonly heard: Heard;
+  readonly received: Heard;
   readonly endpoint: PeerEndpoint;
   /** The asker has met peers before, and still needs more. */
   readonly isRepeat: boolean;
@@ -78,9 +78,14 @@ export class MeetingAnswers {
   }
 
   /** Another peer has answered these askers for the sha1s that it has and wants. */
-  overheard({ host, card }: Heard, askers: readonly string[], has: readonly string[], wants: readonly string[]): void {
-    for (const [key, { own, heard, isRepeat, isOptional, answerers }] of this.#owed) {
-      if (!isOptional || heard.card !== card || !askers.includes(heard.sender)) continue;
+  otherAnswered(
+    { host, card }: Heard,
+    askers: readonly string[],
+    has: readonly string[],
+    wants: readonly string[],
+  ): void {
+    for (const [key, { own, received, isRepeat, isOptional, answerers }] of this.#owed) {
+      if (!isOptional || received.card !== card || !askers.includes(received.sender)) continue;
       const isSeeder = has.includes(own.sha1);
       const isAsGood = isSeeder || (wants.includes(own.sha1) && !isComplete(own));
       if (!isAsGood || (isRepeat && !this.#takeStandIn(`${key} ${host}`))) continue;
@@ -109,9 +114,9 @@ export class MeetingAnswers {
     const nowMs = this.#scope.clock.now();
     const all = [...this.#owed.values()];
     // An asker in two networks gets an answer in both, so that it can choose the faster one.
-    const askers = new Set(all.filter(({ dueAtMs }) => dueAtMs <= nowMs).map(({ heard }) => heard.sender));
-    const due = all.filter(({ heard }) => askers.has(heard.sender));
-    for (const ofLink of Map.groupBy(due, ({ heard }) => `${heard.card} ${familyOf(heard.host)}`).values()) {
+    const askers = new Set(all.filter(({ dueAtMs }) => dueAtMs <= nowMs).map(({ received }) => received.sender));
+    const due = all.filter(({ received }) => askers.has(received.sender));
+    for (const ofLink of Map.groupBy(due, ({ received }) => `${received.card} ${familyOf(received.host)}`).values()) {
       while (ofLink.length > 0 && this.#allowance.waitMs === 0) {
         const some = ofLink.splice(0, countThatFits(ofLink));
         for (const each of some) this.#owed.delete(keyOf(each));
@@ -133,16 +138,16 @@ export class MeetingAnswers {
   }
 }
 
-function keyOf({ own, endpoint, heard }: Inquiry): string {
-  return `${own.sha1} ${formatEndpoint(endpoint)} ${heard.sender}`;
+function keyOf({ own, endpoint, received }: Inquiry): string {
+  return `${own.sha1} ${formatEndpoint(endpoint)} ${received.sender}`;
 }
 
 function countThatFits(inquiries: readonly Inquiry[]): number {
   const contents = new Set<OwnContent>();
   const askers = new Set<string>();
-  for (const [count, { own, heard }] of inquiries.entries()) {
+  for (const [count, { own, received }] of inquiries.entries()) {
     contents.add(own);
-    askers.add(heard.sender);
+    askers.add(received.sender);
     if (!holds(contents.size, askers.size)) return count;
   }
   return inquiries.length;

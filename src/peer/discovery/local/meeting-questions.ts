@@ -15,7 +15,7 @@ export const REPEAT_AFTER_MS = [250, 250, 250, 250, 500, 500, 1_000];
  */
 export const SLOW_QUESTIONS = { burst: 10, perSecond: 0.2 };
 /** The same question of another peer stands for ours for this time (RFC 6762, section 7.3). */
-const OVERHEARD_MS = 5_000;
+const DUPLICATE_MS = 5_000;
 /** A download leaves out only this many questions in a row, because holders may ignore the other asker. */
 const MAX_LEFT_OUT = 3;
 
@@ -23,7 +23,7 @@ const MAX_LEFT_OUT = 3;
 interface Asking {
   readonly sinceMs: number;
   /** When another peer asked the same, if that was after our last turn. */
-  overheardMs: number | undefined;
+  askedByOtherMs: number | undefined;
   /** Whether another asker has got an answer since our last turn. That opens no firewall for us. */
   isAnswerable: boolean;
   /** Turns in a row without a question. */
@@ -58,7 +58,7 @@ export class MeetingQuestions {
     if (isComplete(own)) this.#complete.add(own);
     else {
       const sinceMs = this.#scope.clock.now();
-      this.#asking.set(own, { sinceMs, overheardMs: undefined, isAnswerable: false, leftOut: 0 });
+      this.#asking.set(own, { sinceMs, askedByOtherMs: undefined, isAnswerable: false, leftOut: 0 });
       this.#urgent.set(own, 0);
     }
     this.#send();
@@ -76,13 +76,13 @@ export class MeetingQuestions {
   }
 
   /** Another peer wants the content too. */
-  overheardQuestion(own: OwnContent): void {
+  otherAsked(own: OwnContent): void {
     const asking = this.#asking.get(own);
-    if (asking) asking.overheardMs = this.#scope.clock.now();
+    if (asking) asking.askedByOtherMs = this.#scope.clock.now();
   }
 
   /** A peer that this one has not met answers others. */
-  overheardAnswer(own: OwnContent): void {
+  otherAnswered(own: OwnContent): void {
     const asking = this.#asking.get(own);
     if (!asking) return;
     asking.isAnswerable = true;
@@ -97,10 +97,10 @@ export class MeetingQuestions {
   #takeTurn(own: OwnContent): boolean {
     const asking = this.#asking.get(own);
     if (!asking) return false;
-    const { overheardMs, isAnswerable, leftOut } = asking;
-    const isDuplicate = overheardMs !== undefined && this.#scope.clock.now() - overheardMs < OVERHEARD_MS;
+    const { askedByOtherMs, isAnswerable, leftOut } = asking;
+    const isDuplicate = askedByOtherMs !== undefined && this.#scope.clock.now() - askedByOtherMs < DUPLICATE_MS;
     const isLeftOut = isDuplicate && !isAnswerable && leftOut < MAX_LEFT_OUT;
-    asking.overheardMs = undefined;
+    asking.askedByOtherMs = undefined;
     asking.isAnswerable = false;
     asking.leftOut = isLeftOut ? leftOut + 1 : 0;
     return !isLeftOut;

@@ -46,7 +46,7 @@ export class Meetings {
     this.#met = new MetPeers(scope.clock);
     this.#questions = new MeetingQuestions((some, isRepeat) => this.#ask(some, isRepeat), this.#met, scope);
     this.#answers = new MeetingAnswers((inquiries) => this.#answer(inquiries), roster, scope);
-    mdns.on(TOPIC, (heard) => this.#hear(heard));
+    mdns.on(TOPIC, (received) => this.#receive(received));
   }
 
   /** Tells the network of a content, unless it has its peers already. */
@@ -61,8 +61,8 @@ export class Meetings {
   changed(own: OwnContent): void {
     const hasAsked = this.#questions.ageOf(own) !== undefined;
     if (hasAsked && isComplete(own)) this.#questions.end(own);
-    const isNews = hasAsked ? !this.#options.roster.isCrowd : !isComplete(own);
-    if (isNews) this.begin(own);
+    const mustTell = hasAsked ? !this.#options.roster.isCrowd : !isComplete(own);
+    if (mustTell) this.begin(own);
   }
 
   /** Call this when the machine may be in another network. */
@@ -112,29 +112,29 @@ export class Meetings {
     });
   }
 
-  #hear(heard: Heard): void {
-    const { port, has = [], wants = [], askers = [], isRepeat = false } = parseNeighbourMessage(heard.data) ?? {};
+  #receive(received: Heard): void {
+    const { port, has = [], wants = [], askers = [], isRepeat = false } = parseNeighbourMessage(received.data) ?? {};
     if (port === undefined) return;
     const { own: contents, mdns, roster } = this.#options;
     this.#met.forgetOld();
     for (const sha1 of wants) if (!contents.get(sha1)) this.onUnknown?.(sha1);
-    const endpoint = { host: heard.host, port };
+    const endpoint = { host: received.host, port };
     const mine = (sha1s: readonly string[]) =>
-      sha1s.flatMap((sha1) => contents.get(sha1) ?? []).filter((own) => mayTell(own, heard));
-    const offered = mine(has).filter((own) => !isComplete(own) && !own.events.isServed?.());
-    const common = [...new Set([...mine(wants), ...offered])].slice(0, MAX_HASHES);
+      sha1s.flatMap((sha1) => contents.get(sha1) ?? []).filter((own) => mayTell(own, received));
+    const available = mine(has).filter((own) => !isComplete(own) && !own.events.isServed?.());
+    const common = [...new Set([...mine(wants), ...available])].slice(0, MAX_HASHES);
     const unmet = common.filter((own) => !this.#met.get(own, endpoint));
-    if (heard.kind === 'question') {
+    if (received.kind === 'question') {
       // A seeder that turns up opens its firewall only for those that answer it.
-      const optional = roster.isCrowd ? unmet.filter((own) => !isPublished(own) && !offered.includes(own)) : [];
-      if (roster.isCrowd) for (const own of mine(wants)) this.#questions.overheardQuestion(own);
-      this.#owe(common.map((own) => ({ own, heard, endpoint, isRepeat, isOptional: optional.includes(own) })));
+      const optional = roster.isCrowd ? unmet.filter((own) => !isPublished(own) && !available.includes(own)) : [];
+      if (roster.isCrowd) for (const own of mine(wants)) this.#questions.otherAsked(own);
+      this.#owe(common.map((own) => ({ own, received, endpoint, isRepeat, isOptional: optional.includes(own) })));
     } else {
-      this.#answers.overheard(heard, askers, has, wants);
+      this.#answers.otherAnswered(received, askers, has, wants);
       if (askers.includes(mdns.sender)) this.#meet(common, endpoint);
-      else for (const own of unmet) this.#questions.overheardAnswer(own);
+      else for (const own of unmet) this.#questions.otherAnswered(own);
     }
-    for (const own of offered) {
+    for (const own of available) {
       const met = this.#met.get(own, endpoint);
       if (met) met.isSeeder = true;
     }
@@ -153,19 +153,19 @@ export class Meetings {
   }
 
   #answer(inquiries: readonly Inquiry[]): boolean {
-    const current = inquiries.filter(({ own, heard }) => this.#isCurrent(own) && mayTell(own, heard));
+    const current = inquiries.filter(({ own, received }) => this.#isCurrent(own) && mayTell(own, received));
     // Before the answer, so that the askers find the way open.
     this.#meetAskers(current.filter(({ isOptional }) => isOptional));
     const contents = new Set<OwnContent>();
     const askers = new Set<string>();
-    for (const { own, endpoint, heard } of current) {
+    for (const { own, endpoint, received } of current) {
       const met = this.#met.get(own, endpoint);
       if (!met) continue;
       met.isAnswered = true;
       contents.add(own);
-      askers.add(heard.sender);
+      askers.add(received.sender);
     }
-    if (askers.size > 0) current[0].heard.answer(messageOf([...contents], { askers: [...askers] }));
+    if (askers.size > 0) current[0].received.answer(messageOf([...contents], { askers: [...askers] }));
     return askers.size > 0;
   }
 

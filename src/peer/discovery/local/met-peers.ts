@@ -11,7 +11,7 @@ export const FORGET_MS = 5 * 60_000;
 /** Addresses whose connections are counted. */
 const MAX_LINKED_HOSTS = 1_000;
 
-/** A peer that was heard for a content. */
+/** A peer that has asked or answered for a content. */
 export interface Met extends PeerEndpoint {
   isAnswered: boolean;
   /** By its own word. */

@@ -24,7 +24,7 @@ const SPREAD_MS = 100;
 const MAX_REMEMBERED = 200;
 
 /** What another peer has answered for a name. */
-interface Overheard {
+interface StandIn {
   readonly sender: string;
   readonly contents: readonly NamedContent[];
 }
@@ -45,7 +45,7 @@ export class NameAnswers {
   readonly #answeredAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
   readonly #denialsOfName = new RecentMap<string, Allowance>(MAX_REMEMBERED);
   /** The latest answer that has stood for ours. */
-  readonly #standIns = new RecentMap<string, Overheard>(MAX_REMEMBERED);
+  readonly #standIns = new RecentMap<string, StandIn>(MAX_REMEMBERED);
   readonly #waiting = new Map<string, Scope>();
 
   constructor(mdns: MdnsSocket, own: OwnContents, machine: () => string, roster: Roster, scope: Scope) {
@@ -56,10 +56,12 @@ export class NameAnswers {
     this.#mdns = mdns;
     this.#own = own;
     this.#machine = machine;
-    mdns.on(NAME_TOPIC, (heard) => (heard.kind === 'question' ? this.#hearQuestion(heard) : this.#hearAnswer(heard)));
+    mdns.on(NAME_TOPIC, (received) =>
+      received.kind === 'question' ? this.#receiveQuestion(received) : this.#receiveAnswer(received),
+    );
   }
 
-  #hearQuestion(question: Heard): void {
+  #receiveQuestion(question: Heard): void {
     const { name, known = [], called = [] } = parseNeighbourMessage(question.data) ?? {};
     if (name === undefined || known.includes(this.#mdns.sender) || this.#allowance.waitMs > 0) return;
     const key = keyOf(question, name);
@@ -79,12 +81,12 @@ export class NameAnswers {
       this.#answerAfter(GATHER_MS + SPREAD_MS * this.#scope.random.next(), question, name);
   }
 
-  #hearAnswer(heard: Heard): void {
+  #receiveAnswer(received: Heard): void {
     if (this.#waiting.size === 0) return;
-    const { name = '', contents = [] } = parseNeighbourMessage(heard.data) ?? {};
-    const key = keyOf(heard, name);
-    if (!this.#waiting.has(key) || !covers(contents, this.#pageOf(name, heard).contents)) return;
-    this.#standIns.set(key, { sender: heard.sender, contents });
+    const { name = '', contents = [] } = parseNeighbourMessage(received.data) ?? {};
+    const key = keyOf(received, name);
+    if (!this.#waiting.has(key) || !covers(contents, this.#pageOf(name, received).contents)) return;
+    this.#standIns.set(key, { sender: received.sender, contents });
     this.#stopWaiting(key);
   }
 
@@ -118,7 +120,9 @@ export class NameAnswers {
     return this.#takeTurn(key) && (!this.#roster.isCrowd || ofName.take()) && this.#denials.take();
   }
 
-  /** Returns false if this peer has just answered for that name without a wait. Every asker has heard that. */
+  /**
+   * Returns false if this peer has just answered for that name without a wait. Every asker has received that answer.
+   */
   #takeTurn(key: string): boolean {
     const nowMs = this.#scope.clock.now();
     if (nowMs - (this.#answeredAtMs.get(key) ?? Number.NEGATIVE_INFINITY) < ANSWER_GAP_MS) return false;

@@ -28,7 +28,7 @@ export interface NameSearch {
    * Waits until every peer of the network has said what it has of this name, or until `isDecided` returns true.
    * @throws {TrackerError} STOPPED
    */
-  hearAll(isDecided: () => boolean, signal: AbortSignal): Promise<void>;
+  awaitAll(isDecided: () => boolean, signal: AbortSignal): Promise<void>;
   /** Stops asking, but keeps listening. */
   quiet(): void;
   end(): void;
@@ -61,14 +61,14 @@ export class Names {
     const holders = new Set<string>();
     const quota = new Quota(ANSWERING, this.#scope.clock);
     /** The cards on which another peer has asked the same since our last turn (RFC 6762, section 7.3). */
-    const overheard = new Set<string>();
-    const overhear = (data: Uint8Array, card: string) => {
+    const askedByOthersOn = new Set<string>();
+    const observe = (data: Uint8Array, card: string) => {
       const { name: theirs, known = [] } = parseNeighbourMessage(data) ?? {};
-      const isHeard = (sender: string) => holders.has(sender) || sender === this.#mdns.sender;
-      if (theirs === name && known.every(isHeard)) overheard.add(card);
+      const hasAnswered = (sender: string) => holders.has(sender) || sender === this.#mdns.sender;
+      if (theirs === name && known.every(hasAnswered)) askedByOthersOn.add(card);
     };
     const stopListening = this.#mdns.on(NAME_TOPIC, ({ kind, data, host, sender, card }) => {
-      if (kind === 'question' && this.#roster.isCrowd) overhear(data, card);
+      if (kind === 'question' && this.#roster.isCrowd) observe(data, card);
       const answer = kind === 'answer' && !holders.has(sender) ? parseNeighbourMessage(data) : undefined;
       if (answer?.name !== name || (!answered.has(sender) && !quota.take(host))) return;
       answered.add(sender);
@@ -81,14 +81,14 @@ export class Names {
     const shared = () => found.all.filter(({ sharedAt }) => sharedAt !== null);
     const ask = (called: readonly string[]) =>
       this.#mdns.ask(NAME_TOPIC, encodeNeighbourMessage({ name, ...addressed(called, holders) }));
-    let isHearingAll = false;
+    let isAwaitingAll = false;
     let askedAtMs = 0;
     const askAgain = () => {
       // Everybody answers a call, so a crowd is called only once that is certain to be needed.
-      const isCalling = isHearingAll || !(search.hasPublisher || this.#roster.isCrowd);
+      const isCalling = isAwaitingAll || !(search.hasPublisher || this.#roster.isCrowd);
       const called = isCalling ? this.#roster.toCall(answered) : [];
-      if (called.length > 0 || !overheard.isSupersetOf(this.#mdns.cards)) ask(called);
-      overheard.clear();
+      if (called.length > 0 || !askedByOthersOn.isSupersetOf(this.#mdns.cards)) ask(called);
+      askedByOthersOn.clear();
     };
     const asking = this.#scope.child();
     const quiet = () => void asking.close();
@@ -105,9 +105,9 @@ export class Names {
       quiet();
       stopListening();
     };
-    const hearAll = (isDecided: () => boolean, signal: AbortSignal) => {
+    const awaitAll = (isDecided: () => boolean, signal: AbortSignal) => {
       if (this.#roster.isCrowd && !isDecided()) startAsking(this.#roster.toCall(answered));
-      isHearingAll = true;
+      isAwaitingAll = true;
       const ageMs = this.#scope.clock.now() - askedAtMs;
       const needsOnlyMembers = () => shared().length > 0;
       return this.#roster.waitFor({ answered, ageMs, needsOnlyMembers, isDecided }, signal);
@@ -115,7 +115,7 @@ export class Names {
     const search = {
       found,
       asked,
-      hearAll,
+      awaitAll,
       quiet,
       end,
       get hasPublisher() {

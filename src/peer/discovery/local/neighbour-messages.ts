@@ -60,7 +60,7 @@ export interface NeighbourMessage {
   readonly wants?: readonly string[] | undefined;
   /** The sha1 after which a page of the list begins; empty for the first page. */
   readonly after?: string | undefined;
-  /** Proves that the sender has heard the answer in the local network. */
+  /** Proves that the sender has received the answer in the local network. */
   readonly token?: string | undefined;
   /** The address and the port of the peer for which a check is meant. */
   readonly at?: string | undefined;
@@ -73,10 +73,10 @@ export interface NeighbourMessage {
   readonly isLast?: boolean | undefined;
   readonly hasUtp?: boolean | undefined;
   /** A datagram of the other peer has arrived at the sender's port. */
-  readonly hasHeard?: boolean | undefined;
+  readonly hasReceived?: boolean | undefined;
 }
 
-const FLAGS = { isRepeat: 'r', hasMore: 'x', isLast: 'l', hasUtp: 'u', hasHeard: 'd' } as const;
+const FLAGS = { isRepeat: 'r', hasMore: 'x', isLast: 'l', hasUtp: 'u', hasReceived: 'd' } as const;
 
 export function encodeNeighbourMessage(message: NeighbourMessage): Uint8Array {
   const { machine, port, port6, name, known, contents, has, wants, after, token, at, to } = message;
@@ -133,7 +133,7 @@ export function parseNeighbourMessage(bytes: Uint8Array): NeighbourMessage | und
     hasMore: fields.get(FLAGS.hasMore) === 1,
     isLast: fields.get(FLAGS.isLast) === 1,
     hasUtp: fields.get(FLAGS.hasUtp) === 1,
-    hasHeard: fields.get(FLAGS.hasHeard) === 1,
+    hasReceived: fields.get(FLAGS.hasReceived) === 1,
   };
 }
 

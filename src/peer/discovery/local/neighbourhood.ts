@@ -8,11 +8,11 @@ import type { Blockage } from './blockage.ts';
 import { FirewallCheck } from './firewall-check.ts';
 import { listNearby, type NearbyList, serveList } from './lists.ts';
 import { LocalDiscovery } from './local-discovery.ts';
-import { Lookout } from './shared-search.ts';
 import { Meetings } from './meetings.ts';
 import { Names } from './names.ts';
 import { learnName, type OwnContent, OwnContents } from './own-contents.ts';
 import { Roster } from './roster.ts';
+import { SharedSearch } from './shared-search.ts';
 
 export interface NeighbourhoodOptions {
   readonly network: Network;
@@ -25,7 +25,7 @@ export interface NeighbourhoodOptions {
 /** All that a peer does in its own network without a tracker. */
 export class Neighbourhood {
   readonly names: Names;
-  readonly lookout: Lookout;
+  readonly sharedSearch: SharedSearch;
   /** Close it last: a peer that has left it must not answer any more. */
   readonly roster: Roster;
   readonly #options: NeighbourhoodOptions;
@@ -45,7 +45,7 @@ export class Neighbourhood {
     this.#options = options;
     this.roster = new Roster(mdns);
     network.onMoved(() => this.roster.begin());
-    this.lookout = new Lookout(mdns, this.roster, scope);
+    this.sharedSearch = new SharedSearch(mdns, this.roster, scope);
     this.names = new Names(mdns, own, machine, this.roster, scope);
     this.#meetings = new Meetings({ mdns, own, roster: this.roster, admit: (to) => this.admit(to), scope });
     network.onMoved(() => this.#meetings.moved());

@@ -201,7 +201,7 @@ test('thirty peers with a thousand contents each do not flood the network', asyn
 test('a check says which machine blocks, and which port to open', () => {
   const endpoint = { host: '192.0.2.1', port: 1_000 };
   const verdict = (here: object, there?: object) => {
-    const open = { machine: 'pc-1', hasUtp: true, hasHeard: true };
+    const open = { machine: 'pc-1', hasUtp: true, hasReceived: true };
     const found = blockageOf(
       '',
       endpoint,
@@ -210,7 +210,7 @@ test('a check says which machine blocks, and which port to open', () => {
     );
     return found && [found.by, /Open TCP and UDP (.*);/.exec(found.message)?.[1]];
   };
-  const deaf = { hasHeard: false };
+  const deaf = { hasReceived: false };
   const either = 'port 2000 on this machine, or port 1000 on pc-1';
   assert.equal(verdict({}, {}), undefined);
   assert.deepEqual(verdict({}, deaf), ['the other machine', 'port 1000 on pc-1']);

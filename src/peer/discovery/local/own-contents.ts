@@ -14,10 +14,10 @@ export interface OwnContent {
   name: string | undefined;
 }
 
-/** Who would hear of a content. */
+/** Who would learn of a content. */
 export interface Listener {
   readonly host: string;
-  /** The interface of a multicast, which everybody on that link hears. */
+  /** The interface of a multicast, which everybody on that link receives. */
   readonly card?: string;
 }
 

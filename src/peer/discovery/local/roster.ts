@@ -26,19 +26,19 @@ export const ALONE_MS = 1_500;
  * Few others are sent while an access point holds the first. With random waits, all of them could be late.
  */
 const SPREAD_MS = 20;
-/** Every peer hears every answer, so one is enough for all that ask within this time. */
+/** Every peer receives every answer, so one is enough for all that ask within this time. */
 export const ANSWER_GAP_MS = 100;
 /** Nobody confirms that a peer is gone, so that is said this many times. */
 const GONE_COPIES = 3;
-/** As many as fit into a message. Searches hear further peers, but do not wait for them. */
+/** As many as fit into a message. Searches accept answers from further peers, but do not wait for them. */
 export const MAX_ROSTER = 110;
 /** With fewer other peers, duplicates cost little, and make up for losses. */
 export const CROWD = 5;
 const PEAK_MS = 60_000;
-/** How often a peer in a crowd says that it has nothing. Every asker hears that (RFC 6762, section 6). */
+/** How often a peer in a crowd says that it has nothing. Every asker receives that (RFC 6762, section 6). */
 export const EMPTY_ANSWERS = { burst: 3, perSecond: 1 };
 const MAX_GONE = 1_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 /** A question that is under way. */
 export interface Search {
@@ -57,7 +57,7 @@ export class Roster {
   readonly #mdns: MdnsSocket;
   readonly #isMember: boolean;
   /**
-   * The card on which each other peer was last heard of, by sender. It is named only there, because the peers of another
+   * The card on which each other peer was last seen, by sender. It is named only there, because the peers of another
    * network would wait for it until they time out.
    */
   readonly #peers = new Map<string, string>();
@@ -86,8 +86,8 @@ export class Roster {
     this.#scope = mdns.scope.child();
     this.#isMember = isMember;
     this.#stops = [
-      mdns.on(TOPIC, (heard) => this.#hear(heard)),
-      ...['sha1', 'name', 'list'].map((topic) => mdns.on(topic, (heard) => this.#overhear(heard))),
+      mdns.on(TOPIC, (received) => this.#receive(received)),
+      ...['sha1', 'name', 'list'].map((topic) => mdns.on(topic, (received) => this.#observe(received))),
     ];
     this.begin();
   }
@@ -129,9 +129,9 @@ export class Roster {
   async waitFor({ answered, ageMs, needsOnlyMembers, isDecided }: Search, signal: AbortSignal) {
     const knowsEnough = () => needsOnlyMembers() || this.#isWhole;
     // Counted, because the answers of a time in which this process stood still are not read yet.
-    for (let waitedMs = ageMs; waitedMs < GONE_MS; waitedMs += LOOK_MS) {
+    for (let waitedMs = ageMs; waitedMs < GONE_MS; waitedMs += POLL_MS) {
       if (isDecided?.() || (this.#missing(answered).length === 0 && knowsEnough())) return;
-      await pause(this.#scope.clock, LOOK_MS, signal);
+      await pause(this.#scope.clock, POLL_MS, signal);
     }
     const silent = this.#missing(answered);
     if (silent.length > 0) this.#scope.logger.debug(`${silent.length} neighbours did not answer, and count as gone`);
@@ -172,7 +172,7 @@ export class Roster {
     call();
   }
 
-  #hear({ kind, data, sender, card }: Heard): void {
+  #receive({ kind, data, sender, card }: Heard): void {
     const { known, gone = [] } = parseNeighbourMessage(data) ?? {};
     for (const each of gone) this.#remove(each);
     if (this.#isMember && this.#isWhole && gone.includes(this.#mdns.sender)) this.#answerSoon(card, sender);
@@ -194,7 +194,7 @@ export class Roster {
   }
 
   /** A peer that has a content is there, even if its own messages about the roster were lost. */
-  #overhear({ data, sender, card }: Heard): void {
+  #observe({ data, sender, card }: Heard): void {
     if (this.#peers.has(sender)) return;
     const { has, contents } = parseNeighbourMessage(data) ?? {};
     if (!has?.length && !contents?.length) return;

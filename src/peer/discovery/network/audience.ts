@@ -1,5 +1,5 @@
-// The networks in which an item or a delivery may be offered. Whoever is about to name or serve it asks here first, and
-// the answer rests on a fresh look at the system. So nothing leaks before a change of network is noticed.
+// The networks in which a content may be announced and served. Code that is about to do either asks here first, and
+// the answer comes from a fresh poll of the system. So nothing leaks before a change of network is noticed.
 
 import { isLoopback } from '../../../net/address.ts';
 import type { Stay } from './stay.ts';
@@ -21,7 +21,7 @@ export interface Surroundings {
   readonly sinceUnixMs: number;
 }
 
-/** Immutable, and shared by many items. */
+/** Immutable, and shared by many contents. */
 export class Audience {
   readonly ids: NetworkIds;
   readonly #now: () => Surroundings;
@@ -73,18 +73,21 @@ export class Audience {
     return this.#now().sinceUnixMs;
   }
 
-  /** A text that changes when the item may be offered in more places or fewer. */
+  /** A text that changes when the content is allowed in more places or fewer. */
   get reach(): string {
     return this.#state.key;
   }
 
-  /** Returns whether multicast on this card may name the item. */
+  /** Returns whether multicast on this card may name the content. */
   includesCard(name: string): boolean {
     const { around, allowed } = this.#state;
     return allowed.some(({ card }) => card.name === name) || around.loopbackCards.includes(name);
   }
 
-  /** Returns whether a machine may learn of the item. An address does not show which router it is behind, so all must be allowed. */
+  /**
+   * Returns whether a machine may learn of the content. An address does not show which router it is behind, so all must
+   * be allowed.
+   */
   includes(host: string): boolean {
     if (isLoopback(host)) return true;
     const { around, allowed } = this.#state;
@@ -94,7 +97,7 @@ export class Audience {
   }
 
   /**
-   * Returns whether a connection may carry an item that has no tracker of its own. The user may have named a peer
+   * Returns whether a connection may carry a content that has no tracker of its own. The user may have named a peer
    * anywhere, so the peer opens connections to all but the neighbours in other networks.
    */
   allowsLink(host: string, isIncoming: boolean): boolean {
@@ -115,10 +118,10 @@ export class Audience {
     const named = around.stays.filter(
       ({ id, network, isCertain }) => parts.has(id) || (isCertain && parts.has(network)),
     );
-    // A doubt ends within a moment, and then nothing needs to be announced again.
+    // A network is suspect only for a moment, and then nothing needs to be announced again.
     this.#last = {
       around,
-      allowed: named.filter(({ isDoubted }) => !isDoubted),
+      allowed: named.filter(({ isSuspect }) => !isSuspect),
       key: named.map(({ id }) => id).join(),
     };
     return this.#last;

@@ -7,7 +7,7 @@ import type { LookUp } from '../trackers/tracker-address.ts';
 import { openRequestSocket } from './request-socket.ts';
 
 /**
- * All that discovery and offers know of the machine's network. Tests and simulations pass their own. Sockets may
+ * All that discovery and its callers know of the machine's network. Tests and simulations pass their own. Sockets may
  * lose, delay and reorder datagrams, but must not deliver one before `send` has returned.
  */
 export interface MachineNetwork extends MulticastNetwork {

@@ -54,7 +54,7 @@ export interface NetworkSettings extends InterfaceChoice {
   /** Is called when `Network.blocked` has a new cause. */
   readonly onBlocked?: ((blocked: MdnsBlocked) => void) | undefined;
   /**
-   * The cluster's multicast group. Peers with different groups do not hear each other, as they do not find each other's
+   * The cluster's multicast group. Peers with different groups do not see each other, as they do not find each other's
    * clusters.
    */
   readonly group: PeerEndpoint;
@@ -129,7 +129,7 @@ export class Network {
     this.#chosen = settings.interfaces ?? (sources && [...new Set([...sources, LOOPBACK[4]])]);
     this.#sources = sources ?? settings.interfaces;
     this.isOwnAddress = ownAddressCheck(this.machine.interfaces, this.scope.clock);
-    this.#seen = this.#look();
+    this.#seen = this.#readInterfaces();
     const addresses = () => reachableAddresses(this.machine.interfaces());
     watchAddresses(this.scope, addresses, (added) => this.#moved(added));
     this.scope.every(REFRESH_MS, () => this.#tick()).unref();
@@ -259,7 +259,7 @@ export class Network {
     const wasDeaf = this.#blocked?.cause === 'firewall';
     this.#blocked = trouble && { type: 'mdns-blocked', ...trouble };
     if (this.#blocked) this.settings.onBlocked?.(this.#blocked);
-    // As after a sleep, neighbours have come and gone unheard.
+    // As after a sleep, neighbours have come and gone unnoticed.
     else if (wasDeaf) this.#moves.emit([]);
   };
 
@@ -269,7 +269,7 @@ export class Network {
     return this.#chosen ?? [...new Set(all.flatMap(({ family, address }) => (family === 'IPv4' ? address : [])))];
   }
 
-  #look(): Interfaces {
+  #readInterfaces(): Interfaces {
     const all = this.machine.interfaces();
     return {
       chosen: localInterfaces({ interfaces: this.#chosen }, all),
@@ -285,7 +285,7 @@ export class Network {
   }
 
   #refresh(): void {
-    this.#seen = this.#look();
+    this.#seen = this.#readInterfaces();
     for (const sockets of this.#sockets) void sockets.refresh();
   }
 

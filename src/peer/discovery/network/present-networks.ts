@@ -10,16 +10,16 @@ import { Audience, type NetworkIds, type Surroundings } from './audience.ts';
 import type { MachineNetwork } from './machine-network.ts';
 import { Stay } from './stay.ts';
 
-/** No machine changes networks faster. Whoever asks after this time gets a new look at the system. */
+/** No machine changes networks faster. A call after this time polls the system again. */
 export const FRESH_MS = 100;
-/** An item that is added without a network takes the one that comes within this time, as at a boot. */
+/** A content that is added without a network takes the one that comes within this time, as at a boot. */
 export const CONNECT_WITHIN_MS = 60_000;
 /** How often the system's programs are asked for the routers. Only a silent router gets a datagram then. */
 const ASK_ROUTER_MS = { unsettled: 250, silent: 10_000, known: 30_000 };
-/** Items with the same networks share one `Audience`, if it is among the latest. */
+/** Contents with the same networks share one `Audience`, if it is among the latest. */
 const MAX_SHARED = 100;
 
-/** Knows which networks this machine is in, and makes the audiences of items. */
+/** Knows which networks this machine is in, and makes the audiences of contents. */
 export class PresentNetworks {
   /** Emits after a network has come or gone, or was recognized. */
   readonly changes = new Emitter();
@@ -31,19 +31,19 @@ export class PresentNetworks {
   /** Is replaced at each change, and only then. */
   #surroundings: Surroundings = { stays: [], used: [], loopbackCards: [], sinceUnixMs: 0 };
   #description: string | undefined;
-  /** The cards at the last look, as JSON. */
+  /** The cards at the last poll, as JSON. */
   #cardsText = '';
   /** Only this clock includes sleep. */
-  #lookedAtUnixMs: number | undefined;
+  #polledAtUnixMs: number | undefined;
   #askAtMs = Number.POSITIVE_INFINITY;
-  #nextLook: Timer | undefined;
+  #nextPoll: Timer | undefined;
 
   constructor(machine: Pick<MachineNetwork, 'interfaces' | 'routerTable'>, choice: InterfaceChoice, scope: Scope) {
     this.#machine = machine;
     this.#routers = machine.routerTable?.();
     this.#choice = choice;
     this.#scope = scope;
-    this.#look();
+    this.#poll();
   }
 
   /** The networks that the machine is in now. @param withinMs see CONNECT_WITHIN_MS */
@@ -72,15 +72,15 @@ export class PresentNetworks {
   }
 
   readonly #now = (): Surroundings => {
-    if (Math.abs(this.#scope.clock.unixMs() - this.#lookedAtUnixMs!) >= FRESH_MS) this.#look();
+    if (Math.abs(this.#scope.clock.unixMs() - this.#polledAtUnixMs!) >= FRESH_MS) this.#poll();
     return this.#surroundings;
   };
 
-  #look(): void {
+  #poll(): void {
     const { clock } = this.#scope;
     const unixMs = clock.unixMs();
-    const isAtStart = this.#lookedAtUnixMs === undefined;
-    const gapMs = unixMs - (this.#lookedAtUnixMs ?? unixMs);
+    const isAtStart = this.#polledAtUnixMs === undefined;
+    const gapMs = unixMs - (this.#polledAtUnixMs ?? unixMs);
     const all = this.#machine.interfaces();
     const cards: Card[] = Object.entries(all).map(([name, addresses = []]) => ({ name, addresses }));
     const isOuter = ({ addresses }: Card) => addresses.some(({ internal }) => !internal);
@@ -102,13 +102,13 @@ export class PresentNetworks {
     const used = stays.filter(({ card }) => usedCards.includes(card.name));
     this.#cardsText = cardsText;
     // A program may have taken long.
-    this.#lookedAtUnixMs = clock.unixMs();
+    this.#polledAtUnixMs = clock.unixMs();
     this.#askRouters(used, mayAsk);
     const loopbackCards = cards.filter((card) => !isOuter(card)).map(({ name }) => name);
     this.#note({ stays, used, loopbackCards, sinceUnixMs: Math.round(unixMs) });
-    this.#nextLook?.cancel();
+    this.#nextPoll?.cancel();
     const waitMs = used.every(({ isSettled }) => isSettled) ? LOOK_MS : FRESH_MS;
-    if (!this.#scope.isClosed) this.#nextLook = this.#scope.after(waitMs, () => this.#look()).unref();
+    if (!this.#scope.isClosed) this.#nextPoll = this.#scope.after(waitMs, () => this.#poll()).unref();
   }
 
   #askRouters(used: readonly Stay[], isDue: boolean): void {

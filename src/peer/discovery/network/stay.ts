@@ -42,7 +42,7 @@ export class Stay {
   /** The router that has answered. It stays if a VPN takes the default route. */
   #router: Router | undefined;
   #settlesAtMs = 0;
-  #doubtedSinceMs: number | undefined;
+  #suspectSinceMs: number | undefined;
 
   constructor(facts: CardFacts, unixMs: number) {
     this.id = hash('sha256', `${facts.name} ${unixMs}`).slice(0, STAY_DIGITS);
@@ -54,12 +54,12 @@ export class Stay {
   }
 
   /** True while the neighbour table has lost its router. The card may be in another network already. */
-  get isDoubted(): boolean {
-    return this.#doubtedSinceMs !== undefined;
+  get isSuspect(): boolean {
+    return this.#suspectSinceMs !== undefined;
   }
 
   get isSettled(): boolean {
-    return this.isCertain && !this.isDoubted;
+    return this.isCertain && !this.isSuspect;
   }
 
   /** True if machines of other subnets may reach this card. A tunnel does not count. */
@@ -84,7 +84,7 @@ export class Stay {
 
   /** Returns false if the card may have left this network since the last `update`. */
   continuesWith({ addresses, router, linkChanges }: CardFacts, nowMs: number): boolean {
-    if (!router?.mac && nowMs - (this.#doubtedSinceMs ?? nowMs) >= SETTLE_MS) return false;
+    if (!router?.mac && nowMs - (this.#suspectSinceMs ?? nowMs) >= SETTLE_MS) return false;
     const known = this.#router;
     const isOtherRouter =
       known && router?.mac && familyOf(router.host) === familyOf(known.host) && router.mac !== known.mac;
@@ -107,7 +107,7 @@ export class Stay {
     this.isPhysical = this.hasRouter || !(isTunnel(facts) || isVirtualCard(name));
     if (router?.mac && (!this.#router || familyOf(router.host) === 4)) this.#router = router;
     const known = this.#router;
-    this.#doubtedSinceMs = known && this.silentRouter ? (this.#doubtedSinceMs ?? nowMs) : undefined;
+    this.#suspectSinceMs = known && this.silentRouter ? (this.#suspectSinceMs ?? nowMs) : undefined;
     // Providers change the prefixes of IPv6.
     const isUnique = known && familyOf(known.host) === 6 && !SHARED_MAC.test(known.mac!);
     const place = subnet && this.isPhysical ? subnet : `${name} ${subnet}`;

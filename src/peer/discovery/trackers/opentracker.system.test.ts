@@ -54,7 +54,7 @@ describe('against opentracker', { skip: missingPrograms('opentracker') }, () => 
 
 function open() {
   // Loopback loses no datagrams, but replies may be late on a busy machine.
-  const client = new TrackerClient({ udpPatience: { waitMs: 500, copies: 6 } });
+  const client = new TrackerClient({ udpRetries: { waitMs: 500, copies: 6 } });
   return Object.assign(client, { [Symbol.asyncDispose]: () => client.close(200) });
 }
 

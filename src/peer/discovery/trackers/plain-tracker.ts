@@ -5,7 +5,7 @@ import {
   type AnnounceFields,
   type AnnounceResult,
   type Leave,
-  type Patience,
+  type RetryPolicy,
   resultOf,
 } from '../announcement.ts';
 import type { ContentReport } from '../content-report.ts';
@@ -64,13 +64,13 @@ export class PlainTracker implements NamedTracker {
   }
 
   /** @throws {TrackerError} if no address replied; the most informative of the errors */
-  async announce(patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
+  async announce(retries: RetryPolicy, signal: AbortSignal): Promise<AnnounceAnswer> {
     const { access, clock } = this.#owner;
     this.#asking++;
     try {
       const families = Map.groupBy(await access.locate(this, signal), ({ family }) => family);
       const contacts = Array.from(families, ([family, addresses]) => this.#contactAt(family, addresses));
-      const answer = await firstWord(contacts.map((contact) => this.#announceAt(contact, patience, signal)));
+      const answer = await firstWord(contacts.map((contact) => this.#announceAt(contact, retries, signal)));
       const warning = answer.warning && withoutPasskeys(answer.warning, this.url.href);
       this.result = resultOf({ ...answer, warning }, clock.unixMs());
       return { ...answer, warning };
@@ -86,14 +86,14 @@ export class PlainTracker implements NamedTracker {
   }
 
   /** @throws {TrackerError} if the tracker may still list us */
-  async stop(patience: Patience, leave: Leave): Promise<void> {
-    const all = this.#contacts.map(({ account }) => account.stop(patience, leave));
+  async stop(retries: RetryPolicy, leave: Leave): Promise<void> {
+    const all = this.#contacts.map(({ account }) => account.stop(retries, leave));
     // A failure in one family must not end the farewell in the other.
     await Promise.allSettled(all);
     await Promise.all(all);
   }
 
-  #announceAt(contact: Contact, patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer> {
+  #announceAt(contact: Contact, retries: RetryPolicy, signal: AbortSignal): Promise<AnnounceAnswer> {
     const { isCompleted, isSizeKnown } = this.#owner.report.take();
     const stage = `${isCompleted} ${isSizeKnown}`;
     const { underWay } = contact;
@@ -101,7 +101,7 @@ export class PlainTracker implements NamedTracker {
     if (underWay?.stage === stage) return underWay.answer;
     const before = underWay?.answer.catch(() => {}) ?? Promise.resolve();
     const answer = before
-      .then(() => contact.account.announce(patience, signal))
+      .then(() => contact.account.announce(retries, signal))
       .then((reply) => {
         this.#trackerId = reply.answer.trackerId ?? this.#trackerId;
         this.#owner.answered(this, reply);
@@ -121,9 +121,9 @@ export class PlainTracker implements NamedTracker {
   }
 
   #add(family: AddressFamily): Contact {
-    const ask = (fields: AnnounceFields, patience: Patience, signal: AbortSignal) => {
+    const ask = (fields: AnnounceFields, retries: RetryPolicy, signal: AbortSignal) => {
       const withId = this.#trackerId ? { ...fields, trackerId: this.#trackerId } : fields;
-      return this.#owner.access.announce(this, contact.addresses, withId, patience, signal);
+      return this.#owner.access.announce(this, contact.addresses, withId, retries, signal);
     };
     const account = new TrackerAccount(this.#owner.report, ask);
     const contact: Contact = { family, account, addresses: [], underWay: undefined };

@@ -14,7 +14,7 @@ import { TrackerError } from './tracker-error.ts';
 import { TrackerTiers } from './tracker-tiers.ts';
 
 const NEVER = new AbortController().signal;
-const PATIENCE = { waitMs: 1, copies: 1 };
+const RETRIES = { waitMs: 1, copies: 1 };
 const ANSWER: AnnounceAnswer = {
   intervalSeconds: 1,
   minIntervalSeconds: undefined,
@@ -50,7 +50,7 @@ function round(replies: readonly (() => Promise<AnnounceAnswer>)[], isPrivate = 
     };
     return [trackerAt([V4], ask)];
   });
-  const options = { clock: SYSTEM_CLOCK, random: () => 0, silenceMs: SILENCE_MS, patience: PATIENCE, hurry: PATIENCE };
+  const options = { clock: SYSTEM_CLOCK, random: () => 0, silenceMs: SILENCE_MS, retries: RETRIES, hurry: RETRIES };
   return { asked, round: new TieredRound(new TrackerTiers(tiers, () => 0), options, isPrivate) };
 }
 
@@ -139,7 +139,7 @@ test('the farewell waits for one address of a tracker although the other has fai
     isTold = true;
     return ANSWER;
   });
-  await tracker.announce(PATIENCE, NEVER);
-  await assert.rejects(tracker.stop(PATIENCE, { signal: NEVER, lastCall: NEVER }), { code: 'UNREACHABLE' });
+  await tracker.announce(RETRIES, NEVER);
+  await assert.rejects(tracker.stop(RETRIES, { signal: NEVER, lastCall: NEVER }), { code: 'UNREACHABLE' });
   assert.ok(isTold);
 });

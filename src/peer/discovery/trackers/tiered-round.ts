@@ -1,5 +1,5 @@
 import type { Clock } from '../../../runtime/clock.ts';
-import type { AnnounceAnswer, Leave, Patience, TrackerReport } from '../announcement.ts';
+import type { AnnounceAnswer, Leave, RetryPolicy, TrackerReport } from '../announcement.ts';
 import { type AnnounceRound, JITTER, type NextAnnounce, retryMs } from '../announcer.ts';
 import type { PlainTracker } from './plain-tracker.ts';
 import { refusalOf, TrackerError } from './tracker-error.ts';
@@ -12,11 +12,11 @@ export const MAX_SILENT = 30;
 export interface TieredRoundOptions {
   readonly clock: Clock;
   readonly random: () => number;
-  readonly patience: Patience;
+  readonly retries: RetryPolicy;
   /** After this much silence, the next trackers are asked too. */
   readonly silenceMs: number;
   /** For sending `stopped`. */
-  readonly hurry: Patience;
+  readonly hurry: RetryPolicy;
 }
 
 interface Failing {
@@ -54,7 +54,7 @@ export class TieredRound implements AnnounceRound {
   }
 
   async announce(signal: AbortSignal): Promise<AnnounceAnswer> {
-    const { clock, patience, silenceMs } = this.#options;
+    const { clock, retries, silenceMs } = this.#options;
     const isPrivate = this.#isPrivate;
     const waiting = this.#inOrder().filter((tracker) => (this.#failing.get(tracker)?.retryAtMs ?? 0) <= clock.now());
     const silent = new Set<Promise<AnnounceAnswer | undefined>>();
@@ -62,11 +62,11 @@ export class TieredRound implements AnnounceRound {
       const more = silent.size === 0 ? 1 : Math.min(2 * silent.size, MAX_SILENT - silent.size);
       for (const tracker of waiting.splice(0, more)) {
         if (isPrivate) this.#current = tracker;
-        const asked = this.#ask(tracker, patience, signal).finally(() => silent.delete(asked));
+        const asked = this.#ask(tracker, retries, signal).finally(() => silent.delete(asked));
         silent.add(asked);
       }
-      const patienceMs = waiting.length > 0 && !isPrivate ? silenceMs : Number.POSITIVE_INFINITY;
-      const answer = await withTimeout(clock, patienceMs, signal, firstAnswer(silent));
+      const timeoutMs = waiting.length > 0 && !isPrivate ? silenceMs : Number.POSITIVE_INFINITY;
+      const answer = await withTimeout(clock, timeoutMs, signal, firstAnswer(silent));
       // The others may still answer. Then their peers are passed on too.
       if (answer) return answer;
     }
@@ -107,9 +107,9 @@ export class TieredRound implements AnnounceRound {
   }
 
   /** @returns undefined if the tracker failed */
-  async #ask(tracker: PlainTracker, patience: Patience, signal: AbortSignal): Promise<AnnounceAnswer | undefined> {
+  async #ask(tracker: PlainTracker, retries: RetryPolicy, signal: AbortSignal): Promise<AnnounceAnswer | undefined> {
     try {
-      const answer = await tracker.announce(patience, signal);
+      const answer = await tracker.announce(retries, signal);
       this.#failing.delete(tracker);
       this.#tiers.answered(tracker);
       return answer;

@@ -2,7 +2,7 @@ import { ConcurrencyLimit } from '../../../runtime/concurrency-limit.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { needsProofOfTracker, refusalToAsk, type TrackerRequest } from '../../base/named-by-strangers.ts';
-import type { AnnounceAnswer, AnnounceFields, Patience } from '../announcement.ts';
+import type { AnnounceAnswer, AnnounceFields, RetryPolicy } from '../announcement.ts';
 import type { MachineNetwork } from '../network/machine-network.ts';
 import type { AddressQueue } from './address-queue.ts';
 import { announceByHttp, type HttpTrackerOptions, isHttpTracker } from './http-tracker.ts';
@@ -66,7 +66,7 @@ export class TrackerAccess {
     tracker: NamedTracker,
     addresses: readonly HostAddress[],
     fields: AnnounceFields,
-    patience: Patience,
+    retries: RetryPolicy,
     signal: AbortSignal,
   ): Promise<AnswerFrom> {
     const { protocol, port, path } = tracker.url;
@@ -74,11 +74,11 @@ export class TrackerAccess {
       const { address, family } = at;
       const answer =
         protocol === 'udp'
-          ? await this.#udp.announce({ endpoint: { host: address, port }, family, path }, fields, patience, signal)
+          ? await this.#udp.announce({ endpoint: { host: address, port }, family, path }, fields, retries, signal)
           : await this.#connections.run(signal, () => this.#byHttp(tracker, at, queue, fields, signal));
       return { answer, address };
     };
-    const silenceMs = Math.min(NEXT_ADDRESS_MS, patience.waitMs);
+    const silenceMs = Math.min(NEXT_ADDRESS_MS, retries.waitMs);
     return this.#serverOf(tracker.url).ask({ addresses, silenceMs, signal, send });
   }
 

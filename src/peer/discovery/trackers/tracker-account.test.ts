@@ -8,7 +8,7 @@ import { AnnouncedTestContent, COMPLETE } from '../testing/test-content.ts';
 import { TrackerAccount } from './tracker-account.ts';
 import { TrackerError } from './tracker-error.ts';
 
-const PATIENCE = { waitMs: 1, copies: 1 };
+const RETRIES = { waitMs: 1, copies: 1 };
 const NEVER = new AbortController().signal;
 const IN_NO_HURRY = { signal: NEVER, lastCall: NEVER };
 const ANSWER: AnnounceAnswer = {
@@ -39,14 +39,14 @@ function place(outcomes: () => Outcome, content = new AnnouncedTestContent(1)) {
 
 test('repeats started until it is acknowledged, then sends regular announces, completed once, and finally stopped', async () => {
   const { account, content, acknowledged } = place(() => 'answered');
-  const announce = () => account.announce(PATIENCE, NEVER);
+  const announce = () => account.announce(RETRIES, NEVER);
   await announce();
   await announce();
   content.current = COMPLETE;
   await announce();
   await announce();
-  await account.stop(PATIENCE, IN_NO_HURRY);
-  await account.stop(PATIENCE, IN_NO_HURRY);
+  await account.stop(RETRIES, IN_NO_HURRY);
+  await account.stop(RETRIES, IN_NO_HURRY);
   const said = acknowledged.map(({ event, left, numWant }) => [event, left, numWant]);
   assert.deepEqual(said, [
     ['started', 1000, undefined],
@@ -60,8 +60,8 @@ test('repeats started until it is acknowledged, then sends regular announces, co
 
 test('sends no completed if the content was complete from the start', async () => {
   const { account, acknowledged } = place(() => 'answered', new AnnouncedTestContent(1, { current: COMPLETE }));
-  await account.announce(PATIENCE, NEVER);
-  await account.announce(PATIENCE, NEVER);
+  await account.announce(RETRIES, NEVER);
+  await account.announce(RETRIES, NEVER);
   assert.deepEqual(
     acknowledged.map(({ event }) => event),
     ['started', undefined],
@@ -80,7 +80,7 @@ test('says started again when the size becomes known, unless the download is com
     );
     for (const current of [unknown, unknown, { ...unknown, left }, { ...unknown, left }]) {
       content.current = current;
-      await account.announce(PATIENCE, NEVER);
+      await account.announce(RETRIES, NEVER);
     }
     assert.deepEqual(
       acknowledged.map(({ event }) => event),
@@ -91,8 +91,8 @@ test('says started again when the size becomes known, unless the download is com
 
 test('sends stopped only to a tracker that may know of us', async () => {
   const deaf = place(() => 'lost on the way');
-  await assert.rejects(deaf.account.announce(PATIENCE, NEVER));
-  await deaf.account.stop(PATIENCE, IN_NO_HURRY);
+  await assert.rejects(deaf.account.announce(RETRIES, NEVER));
+  await deaf.account.stop(RETRIES, IN_NO_HURRY);
 
   const heard: (string | undefined)[] = [];
   const account = new TrackerAccount(
@@ -103,8 +103,8 @@ test('sends stopped only to a tracker that may know of us', async () => {
       return ANSWER;
     },
   );
-  await assert.rejects(account.announce(PATIENCE, NEVER));
-  await account.stop(PATIENCE, IN_NO_HURRY);
+  await assert.rejects(account.announce(RETRIES, NEVER));
+  await account.stop(RETRIES, IN_NO_HURRY);
   assert.deepEqual(heard, ['started', 'stopped']);
 });
 
@@ -115,7 +115,7 @@ test('sends stopped although the tracker does not acknowledge completed', async 
     const lastCall = new AbortController();
     const account = new TrackerAccount(
       new ContentReport(content, SYSTEM_RANDOM),
-      async ({ event }, _patience, signal) => {
+      async ({ event }, _retries, signal) => {
         heard.push(event);
         if (event !== 'completed') return ANSWER;
         if (completed === 'is refused') throw new TrackerError('REFUSED', 'no');
@@ -124,9 +124,9 @@ test('sends stopped although the tracker does not acknowledge completed', async 
         throw new TrackerError('STOPPED', 'called off');
       },
     );
-    await account.announce(PATIENCE, NEVER);
+    await account.announce(RETRIES, NEVER);
     content.current = COMPLETE;
-    await account.stop(PATIENCE, { signal: NEVER, lastCall: lastCall.signal });
+    await account.stop(RETRIES, { signal: NEVER, lastCall: lastCall.signal });
     assert.deepEqual(heard, ['started', 'completed', 'stopped'], completed);
   }
 });
@@ -139,10 +139,10 @@ test('delivers each event in order and counts one download, whatever is lost', a
       const { account, content, heard, acknowledged } = place(() => outcomes[at++] ?? 'answered');
       for (let i = 0; i < 12; i++) {
         if (i === completeAt) content.current = COMPLETE;
-        await account.announce(PATIENCE, NEVER).catch(() => {});
+        await account.announce(RETRIES, NEVER).catch(() => {});
       }
       content.current = COMPLETE;
-      await account.stop(PATIENCE, IN_NO_HURRY);
+      await account.stop(RETRIES, IN_NO_HURRY);
       const events = acknowledged.flatMap(({ event }) => event ?? []);
       assert.equal(events.filter((event) => event === 'completed').length, 1);
       assert.equal(events.at(-1), 'stopped');

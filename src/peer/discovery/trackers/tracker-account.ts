@@ -1,5 +1,5 @@
 import { UNKNOWN_LEFT } from '../../../bittorrent/http-query.ts';
-import type { AnnounceAnswer, AnnounceFields, AskTracker, Leave, Patience } from '../announcement.ts';
+import type { AnnounceAnswer, AnnounceFields, AskTracker, Leave, RetryPolicy } from '../announcement.ts';
 import type { ContentReport } from '../content-report.ts';
 import { TrackerError } from './tracker-error.ts';
 
@@ -22,13 +22,13 @@ export class TrackerAccount<Answer = AnnounceAnswer> {
   }
 
   /** @throws {TrackerError} */
-  announce(patience: Patience, signal: AbortSignal): Promise<Answer> {
+  announce(retries: RetryPolicy, signal: AbortSignal): Promise<Answer> {
     const { fields, isCompleted, isSizeKnown } = this.#report.take();
     // No announce may say `left = 0` before `completed`, because trackers count a download at that change.
-    if (isCompleted && !this.#toldCompleted) return this.#tell('completed', fields, patience, signal);
+    if (isCompleted && !this.#toldCompleted) return this.#tell('completed', fields, retries, signal);
     // A tracker need not store what an announce without an event says, so the first real `left` comes as `started`.
     const isStart = !this.#toldStarted || (isSizeKnown && !this.#toldSize && !isCompleted);
-    return this.#tell(isStart ? 'started' : undefined, fields, patience, signal);
+    return this.#tell(isStart ? 'started' : undefined, fields, retries, signal);
   }
 
   /**
@@ -37,26 +37,26 @@ export class TrackerAccount<Answer = AnnounceAnswer> {
    * listed.
    * @throws {TrackerError}
    */
-  async stop(patience: Patience, { signal, lastCall }: Leave): Promise<void> {
+  async stop(retries: RetryPolicy, { signal, lastCall }: Leave): Promise<void> {
     const { fields, isCompleted } = this.#report.take();
     if (!this.#mayKnowUs) return;
     if (isCompleted && !this.#toldCompleted) {
-      await this.#tell('completed', { ...fields, numWant: 0 }, patience, lastCall).catch((error: unknown) => {
+      await this.#tell('completed', { ...fields, numWant: 0 }, retries, lastCall).catch((error: unknown) => {
         if (!(error instanceof TrackerError)) throw error;
       });
     }
-    await this.#tell('stopped', { ...fields, numWant: 0 }, patience, signal);
+    await this.#tell('stopped', { ...fields, numWant: 0 }, retries, signal);
   }
 
   async #tell(
     event: 'started' | 'completed' | 'stopped' | undefined,
     fields: AnnounceFields,
-    patience: Patience,
+    retries: RetryPolicy,
     signal: AbortSignal,
   ): Promise<Answer> {
     this.#mayKnowUs = true;
     try {
-      const answer = await this.#ask(event === undefined ? fields : { ...fields, event }, patience, signal);
+      const answer = await this.#ask(event === undefined ? fields : { ...fields, event }, retries, signal);
       this.#toldStarted = event !== 'stopped';
       this.#mayKnowUs = this.#toldStarted;
       this.#toldSize = fields.left !== UNKNOWN_LEFT;

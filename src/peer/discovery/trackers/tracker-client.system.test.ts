@@ -19,9 +19,9 @@ import { TestUdpTracker } from './testing/test-udp-tracker.ts';
 import { TrackerClient, type TrackerClientOptions } from './tracker-client.ts';
 
 /** Loopback loses no datagrams, but replies may be late on a busy machine. */
-const QUICK: TrackerClientOptions = { udpPatience: { waitMs: 500, copies: 6 } };
+const QUICK: TrackerClientOptions = { udpRetries: { waitMs: 500, copies: 6 } };
 /** For tests in which every tracker replies, so that none is asked twice. */
-const PATIENT: TrackerClientOptions = { udpPatience: { waitMs: 15_000, copies: 9 } };
+const PATIENT: TrackerClientOptions = { udpRetries: { waitMs: 15_000, copies: 9 } };
 /** A stall must not keep a client from taking leave. */
 const STOP_WITHIN_MS = 20_000;
 
@@ -79,7 +79,7 @@ describe('tiers (BEP 12)', () => {
     for (const { url } of trackers.all) assert.match(url, /^udp/);
     trackers.all[0].manner = () => 'silence';
     trackers.all[1].manner = ({ kind }) => (kind === 'connect' ? 'reply' : { error: 'no' });
-    await using client = open({ udpPatience: { waitMs: 50, copies: 2 } });
+    await using client = open({ udpRetries: { waitMs: 50, copies: 2 } });
     const content = new AnnouncedTestContent(302);
     const announcing = announceTo(client, content, [trackers.all.map(({ url }) => url)], content);
     await waitFor('the failure', () => content.failures.length === 1);

@@ -1,7 +1,7 @@
 import { Alarms } from '../../../runtime/alarms.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
-import type { AnnouncedContent, AnnounceEvents, Announcing, Patience } from '../announcement.ts';
+import type { AnnouncedContent, AnnounceEvents, Announcing, RetryPolicy } from '../announcement.ts';
 import { Announcer } from '../announcer.ts';
 import { ContentReport } from '../content-report.ts';
 import { type MachineNetwork, SYSTEM_NETWORK } from '../network/machine-network.ts';
@@ -12,9 +12,9 @@ import { isTrackerUrl, parseTrackerUrl, type TrackerUrl } from './tracker-addres
 import { TrackerTiers } from './tracker-tiers.ts';
 
 /** A UDP tracker counts as silent after nine seconds. The pause before the next announce then doubles as in BEP 15. */
-export const UDP_PATIENCE: Patience = { waitMs: 3_000, copies: 3 };
+export const UDP_RETRIES: RetryPolicy = { waitMs: 3_000, copies: 3 };
 /** For `stopped`, so that several copies fit into the time limit. */
-const HURRY: Patience = { waitMs: 500, copies: 6 };
+const HURRY: RetryPolicy = { waitMs: 500, copies: 6 };
 /** After this much silence, the next trackers of the tier are asked too. */
 export const SILENCE_MS = 3_000;
 /** Minimum time between announces if the tracker names none, as in other clients. */
@@ -23,8 +23,8 @@ export const LEAST_GAP_MS = 60_000;
 export const UNANSWERED_STOP_MS = 500;
 
 export interface TrackerClientOptions {
-  /** Default: `UDP_PATIENCE`. */
-  readonly udpPatience?: Patience;
+  /** Default: `UDP_RETRIES`. */
+  readonly udpRetries?: RetryPolicy;
   /** Default: the real one. */
   readonly machine?: MachineNetwork;
   /** Must stay open until `close` has done its work. By default, the client has a root scope of its own. */
@@ -46,12 +46,12 @@ export class TrackerClient {
   /** The URL of the tracker that last gave peers for each content. It outlasts a pause, as those peers do. */
   readonly #lastTrackers = new WeakMap<AnnouncedContent, string>();
 
-  constructor({ scope, machine = SYSTEM_NETWORK, udpPatience = UDP_PATIENCE }: TrackerClientOptions = {}) {
+  constructor({ scope, machine = SYSTEM_NETWORK, udpRetries = UDP_RETRIES }: TrackerClientOptions = {}) {
     this.#scope = scope?.child() ?? Scope.root();
     this.#alarms = new Alarms(this.#scope);
     this.#access = new TrackerAccess(machine, this.#scope);
     const { clock, random } = this.#scope;
-    this.#roundOptions = { clock, random: random.next, patience: udpPatience, hurry: HURRY, silenceMs: SILENCE_MS };
+    this.#roundOptions = { clock, random: random.next, retries: udpRetries, hurry: HURRY, silenceMs: SILENCE_MS };
   }
 
   /** Trackers take all announces with the same report for those of one peer. */

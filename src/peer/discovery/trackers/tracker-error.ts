@@ -19,7 +19,7 @@ export type TrackerErrorCode =
   | 'NO_TRACKER'
   /** A private content is announced to its own trackers only (BEP 27). */
   | 'PRIVATE'
-  /** The cluster was found by multicast, in a network where the content may not be offered. */
+  /** The cluster was found by multicast, in a network where the content may not be announced. */
   | 'OTHER_NETWORK'
   /** Several contents match a name. */
   | 'AMBIGUOUS_NAME'

@@ -56,7 +56,7 @@ export class TrackerServer {
           );
           pending.add(asked);
         }
-        // The user should not wait for the timeout of a silent address to hear why another one refuses.
+        // The user should not wait for the timeout of a silent address to learn why another one refuses.
         const isLastWait = waiting.length === 0 && errors.some(isRefusal);
         const waitMs = waiting.length > 0 || isLastWait ? silenceMs : Number.POSITIVE_INFINITY;
         const answer = await withTimeout(this.#clock, waitMs, signal, ...pending);

@@ -4,7 +4,7 @@ import type { AddressFamily } from '../../../net/address.ts';
 import { SocketSet } from '../../../net/udp/socket-set.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import type { AnnounceAnswer, AnnounceFields, Patience } from '../announcement.ts';
+import type { AnnounceAnswer, AnnounceFields, RetryPolicy } from '../announcement.ts';
 import type { MachineNetwork } from '../network/machine-network.ts';
 import { ANY_HOST, type RequestSocket } from '../network/request-socket.ts';
 import { stopped, TrackerError } from './tracker-error.ts';
@@ -65,7 +65,7 @@ export class UdpTrackers {
   async announce(
     { endpoint, family, path }: UdpTrackerAddress,
     fields: AnnounceFields,
-    patience: Patience,
+    retries: RetryPolicy,
     signal: AbortSignal,
   ): Promise<AnnounceAnswer> {
     const either = AbortSignal.any([signal, this.#scope.signal]);
@@ -74,14 +74,14 @@ export class UdpTrackers {
     });
     if (either.aborted) throw stopped(either);
     const tracker = this.#tracker(endpoint);
-    const asking = { ...patience, socket, endpoint, signal: either, mustBeSent: true };
+    const asking = { ...retries, socket, endpoint, signal: either, mustBeSent: true };
     const known = freshId(tracker, this.#scope.clock.now());
     const ask = async (connectionId: bigint) => {
       const request = { ...udpFields(fields, path), connectionId };
       const encode = (transactionId: number) => encodeAnnounceRequest({ ...request, transactionId });
       const answer = await this.#transactions.ask('announce', encode, asking);
       if (answer?.reply.action !== 'announce') tracker.connectionId = undefined;
-      if (!answer) throw noAnswer(endpoint, patience);
+      if (!answer) throw noAnswer(endpoint, retries);
       return answer.reply;
     };
     let reply = await ask(known ?? (await this.#connect(tracker, asking)));
@@ -92,7 +92,7 @@ export class UdpTrackers {
   }
 
   /** Gets a connection ID. All announces to one tracker share one connect request. */
-  async #connect(tracker: KnownTracker, asking: Asking & Patience): Promise<bigint> {
+  async #connect(tracker: KnownTracker, asking: Asking & RetryPolicy): Promise<bigint> {
     const { clock } = this.#scope;
     const { waitMs, copies, signal } = asking;
     tracker.connecting ??= {
@@ -150,7 +150,7 @@ function freshId({ connectionId, connectedAtMs }: KnownTracker, nowMs: number): 
   return nowMs - connectedAtMs < CONNECTION_ID_MS ? connectionId : undefined;
 }
 
-function noAnswer(endpoint: PeerEndpoint, { copies }: Patience): TrackerError {
+function noAnswer(endpoint: PeerEndpoint, { copies }: RetryPolicy): TrackerError {
   const name = formatEndpoint(endpoint);
   return new TrackerError('NO_ANSWER', `the tracker at udp://${name} did not answer ${copies} requests`);
 }

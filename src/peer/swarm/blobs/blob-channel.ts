@@ -20,7 +20,7 @@ export const MAX_QUEUED_QUESTIONS = 64;
 export const MAX_ANSWERS = (256 * 1024 * 1024) / PART_BYTES;
 const MAX_COPIES = 4;
 
-/** What a content shows to the peers, and hears of them. */
+/** What a content shows to its peers, and learns from them. */
 export interface BlobHolder {
   readonly server: BlobServer;
   readonly status: BlobStatus;
@@ -96,7 +96,7 @@ export class BlobChannel {
   }
 
   /** @throws {ExtensionProtocolError} */
-  hear(payload: Uint8Array): void {
+  receive(payload: Uint8Array): void {
     const message = parseBlobMessage(payload);
     if (!message || this.#link.scope.isClosed) return;
     if (message.type === 'status') {

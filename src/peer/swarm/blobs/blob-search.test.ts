@@ -33,7 +33,7 @@ function scene(t: TestContext, base = randomBytes(5_000)) {
     maxBytes: BYTES.length,
     trees: new RecentTrees(scope),
     channels: () => channels,
-    offerOf: ({ status }) => status?.manifest,
+    advertisedBy: ({ status }) => status?.manifest,
     isSeeking: ({ status }) => status?.seeksManifest ?? false,
     isMeeting: () => false,
     base: async () => base,
@@ -57,11 +57,11 @@ function scene(t: TestContext, base = randomBytes(5_000)) {
       scope,
       remote: { host: '10.0.0.99', port: 1 },
       hasRoom: () => true,
-      send: (payload) => near.hear(payload),
+      send: (payload) => near.receive(payload),
     });
     const send = (payload: Uint8Array) => {
       if (state.asked.at(-1) !== host) state.asked.push(host);
-      if (blob) far.hear(payload);
+      if (blob) far.receive(payload);
     };
     const near: BlobChannel = new BlobChannel(holder, { scope, remote: { host, port: 1 }, hasRoom: () => true, send });
     channels.push(near);
@@ -135,8 +135,8 @@ describe('A sender of blobs', () => {
   it('refuses a peer that asks too much at a time', (t) => {
     const { near } = scene(t).enter('10.0.0.1', {});
     const question = encodeBlobMessage({ ...open(BLOB.hash), id: 1 });
-    for (let i = 0; i < MAX_QUEUED_QUESTIONS; i++) near.hear(question);
-    assert.throws(() => near.hear(question), /too many parts/);
+    for (let i = 0; i < MAX_QUEUED_QUESTIONS; i++) near.receive(question);
+    assert.throws(() => near.receive(question), /too many parts/);
   });
 
   it('loads a blob once for many peers, and keeps a bounded number of bytes', async () => {

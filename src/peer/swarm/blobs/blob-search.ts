@@ -26,7 +26,7 @@ const MAX_FAILED_HOSTS = 1_000;
 const EARNING_BYTES_PER_SECOND = 64 * 1024;
 const MAX_EARNED_MS = 300_000;
 
-/** Returns the patience that arriving bytes earn. A peer must really send much to make us wait long. */
+/** Returns the extra wait that received bytes earn. To make us wait long, a peer must really send a lot. */
 export function earnedMs(receivedBytes: number): number {
   return Math.min(MAX_EARNED_MS, (1_000 * receivedBytes) / EARNING_BYTES_PER_SECOND);
 }
@@ -38,8 +38,8 @@ export interface BlobSearchOptions {
   readonly trees: RecentTrees;
   /** The open channels of the content. */
   channels(): Iterable<BlobChannel>;
-  /** Returns the hash of the wanted blob that a peer offers, if any. */
-  offerOf(channel: BlobChannel): string | undefined;
+  /** Returns the hash of the wanted blob that a peer advertises, if any. */
+  advertisedBy(channel: BlobChannel): string | undefined;
   /** Returns whether a peer looks for the blob too, and so may soon pass it on. */
   isSeeking(channel: BlobChannel): boolean;
   /** Returns whether connections are being opened. */
@@ -49,7 +49,7 @@ export interface BlobSearchOptions {
   /** Returns the port on which we listen; undefined refuses referrals. */
   port(): number | undefined;
   referred(peers: readonly PeerEndpoint[]): void;
-  /** Takes a blob that has the offered hash. Resolves to false if the search must continue. Never rejects. */
+  /** Takes a blob that has the advertised hash. Resolves to false if the search must continue. Never rejects. */
   found(bytes: Uint8Array, hash: string, sender: BlobChannel): Promise<boolean>;
   /** The peer is not asked again on this connection. */
   failed(channel: BlobChannel, reason: string): void;
@@ -88,18 +88,18 @@ export class BlobSearch {
     });
   }
 
-  /** True if a connected peer offers the blob, and has not failed to send it. */
+  /** True if a connected peer advertises the blob, and has not failed to send it. */
   get hasSource(): boolean {
     return this.#transfers.size > 0 || this.#unasked().length > 0;
   }
 
-  /** Call this when the channels or their offers have changed. */
+  /** Call this when the channels or their statuses have changed. */
   review(): void {
     if (this.#scope.isClosed || this.#isHandingOver) return;
     const next = this.#mayAskAnother() ? this.#choose() : undefined;
     if (next) {
       if (this.#transfers.size >= MAX_TRANSFERS) this.#giveUp(this.#slowest(), TOO_SLOW);
-      this.#scope.spawn(() => this.#transfer(next, this.#options.offerOf(next)!));
+      this.#scope.spawn(() => this.#transfer(next, this.#options.advertisedBy(next)!));
     }
     if (this.#timer || this.#unasked().length === 0) return;
     this.#timer = this.#scope.after(REVIEW_MS, () => {
@@ -113,8 +113,9 @@ export class BlobSearch {
   }
 
   #unasked(): BlobChannel[] {
-    const { channels, offerOf } = this.#options;
-    return [...channels()].filter((each) => offerOf(each) && !this.#failed.has(each) && !this.#transfers.has(each));
+    const { channels, advertisedBy } = this.#options;
+    const isUnasked = (each: BlobChannel) => !this.#failed.has(each) && !this.#transfers.has(each);
+    return [...channels()].filter((each) => advertisedBy(each) && isUnasked(each));
   }
 
   #mayAskAnother(): boolean {
@@ -125,12 +126,12 @@ export class BlobSearch {
   }
 
   #choose(): BlobChannel | undefined {
-    const { offerOf } = this.#options;
+    const { advertisedBy } = this.#options;
     const failures = ({ remote }: BlobChannel) => this.#failuresOfHost.get(remote.host) ?? 0;
     const unasked = this.#unasked().sort((a, b) => failures(a) - failures(b));
     // Others may still have an older manifest of the same content.
     const origin = unasked.find((each) => each.status?.isOrigin && failures(each) === failures(unasked[0]));
-    const fitting = unasked.filter((each) => !origin || offerOf(each) === offerOf(origin));
+    const fitting = unasked.filter((each) => !origin || advertisedBy(each) === advertisedBy(origin));
     const ready = fitting.filter((each) => !this.#waitsForOthers(each));
     return ready.find((each) => each !== origin && failures(each) === failures(ready[0])) ?? ready[0];
   }

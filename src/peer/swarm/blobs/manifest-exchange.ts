@@ -10,7 +10,7 @@ import type { BlobServer, HeldBlob } from './blob-server.ts';
 import { TOP_BYTES } from './block-tree.ts';
 import { type Evidence, ManifestWait } from './manifest-wait.ts';
 
-const LOOK_AGAIN_MS = 50;
+const POLL_MS = 50;
 
 /** What the peer gives to the exchange of one content. */
 export interface ManifestSetting {
@@ -115,19 +115,19 @@ export class ManifestExchange implements BlobHolder {
 
   /** Returns whether requests for data must wait. If so, `released` follows. */
   holdsRequests(): boolean {
-    return this.#isTaking || this.#lookAgainIf(this.#seeking?.wait.holdsRequests(this.#owner.scope.clock.now()));
+    return this.#isTaking || this.#pollIf(this.#seeking?.wait.holdsRequests(this.#owner.scope.clock.now()));
   }
 
   /** Returns whether a download with all its data must wait. If so, `released` follows. */
   holdsDone(): boolean {
-    return this.#isTaking || this.#lookAgainIf(this.#seeking?.wait.holdsDone(this.#owner.scope.clock.now()));
+    return this.#isTaking || this.#pollIf(this.#seeking?.wait.holdsDone(this.#owner.scope.clock.now()));
   }
 
   /** Returns whether a connection is of use even if both ends have all pieces. */
   needs({ status }: BlobChannel): boolean {
     if (!status) return false;
     const ours = this.status;
-    if (ours.seeksManifest) return status.seeksManifest || this.#offerIn(status) !== undefined;
+    if (ours.seeksManifest) return status.seeksManifest || this.#advertisedIn(status) !== undefined;
     return status.seeksManifest && ours.manifest !== undefined;
   }
 
@@ -194,9 +194,9 @@ export class ManifestExchange implements BlobHolder {
     return !this.#owner.isShared && (this.#hash === undefined || this.#hash !== (this.#expected ?? this.#hash));
   }
 
-  #offerIn(status: BlobStatus | undefined): string | undefined {
-    const offered = status?.manifest;
-    return offered === (this.#expected ?? offered) ? offered : undefined;
+  #advertisedIn(status: BlobStatus | undefined): string | undefined {
+    const advertised = status?.manifest;
+    return advertised === (this.#expected ?? advertised) ? advertised : undefined;
   }
 
   #newSearch(): BlobSearch {
@@ -207,7 +207,7 @@ export class ManifestExchange implements BlobHolder {
       maxBytes: manifestLimits(info).bytes,
       trees: this.server.trees,
       channels: () => connections.blobChannels(),
-      offerOf: ({ status }) => this.#offerIn(status),
+      advertisedBy: ({ status }) => this.#advertisedIn(status),
       isSeeking: ({ status }) => status?.seeksManifest ?? false,
       isMeeting: () => connections.isMeeting,
       base: async () => {
@@ -252,9 +252,9 @@ export class ManifestExchange implements BlobHolder {
     return isSaved;
   }
 
-  #lookAgainIf(isHeld = false): boolean {
+  #pollIf(isHeld = false): boolean {
     if (!isHeld) return false;
-    this.#timer ??= this.#owner.scope.after(LOOK_AGAIN_MS, () => {
+    this.#timer ??= this.#owner.scope.after(POLL_MS, () => {
       this.#timer = undefined;
       this.#events.released();
     });

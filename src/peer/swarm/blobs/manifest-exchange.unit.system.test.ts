@@ -10,7 +10,7 @@ import { type TestEntry, type TestTree, testManifest } from '../../base/manifest
 import { testVersion } from '../../base/versions/testing/test-versions.ts';
 import { encodeVersion } from '../../base/versions/version.ts';
 import type { Download } from '../../swarm/download.ts';
-import { MAX_RAISES_OF_HOST } from '../versions/content-version.ts';
+import { MAX_INCREASES_PER_HOST } from '../versions/content-version.ts';
 import { OVERDUE_MS } from './blob-search.ts';
 import { DONE_MS, HOLD_MS, RUMOUR_MS } from './manifest-wait.ts';
 import { seeding, type TestMachine, testNetwork } from './testing/test-machines.ts';
@@ -130,7 +130,7 @@ describe('A manifest', () => {
     advance(HOLD_MS);
     meet(other);
     await waitFor('the data', () => download.have.isFull);
-    for (let round = 0; round < MAX_RAISES_OF_HOST + 2; round++) {
+    for (let round = 0; round < MAX_INCREASES_PER_HOST + 2; round++) {
       sign();
       download.manifest.holdsDone();
       advance(DONE_MS - 1);

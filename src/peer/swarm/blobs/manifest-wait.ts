@@ -1,12 +1,12 @@
 import { earnedMs } from './blob-search.ts';
 
-/** How long requests wait for a manifest that a connected peer offers. `earnedMs` adds to it. */
+/** How long requests wait for a manifest that a connected peer advertises. `earnedMs` adds to it. */
 export const HOLD_MS = 5_000;
 /** The most for a download that somebody reads while it arrives. */
 export const URGENT_HOLD_MS = 500;
 /** The time for a Swarmkeeper peer to connect, if another client or a web seed was faster. */
 export const GRACE_MS = 1_000;
-/** How long a download with all its data waits for a manifest that is offered or signed. `earnedMs` adds to it. */
+/** How long a download with all its data waits for a manifest that is advertised or signed. `earnedMs` adds to it. */
 export const DONE_MS = 15_000;
 /** The same if a peer has only named one, and has left or failed since. */
 export const RUMOUR_MS = 3_000;

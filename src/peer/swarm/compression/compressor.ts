@@ -63,7 +63,7 @@ export class Compressor {
     if (!looksCompressible(bytes)) return undefined;
     const key = keyOf(sha1, block);
     const cached = this.#cache.get(key);
-    // A frame must match what was just read. So the cache need not hear of edits, repairs, gaps or corrupt pieces.
+    // A frame must match what was just read. So the cache need not know of edits, repairs, gaps or corrupt pieces.
     const checksum = checksumOf(bytes);
     if (cached?.checksum === checksum) return cached.frame;
     const received = cached?.checksum === undefined ? cached?.frame : undefined;

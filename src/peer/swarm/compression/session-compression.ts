@@ -12,7 +12,7 @@ import type { ContentCompression } from './content-compression.ts';
 import { FrameAssembly, interrupted } from './frame-assembly.ts';
 import { FAST_BYTES_PER_SECOND, LinkGauge } from './link-gauge.ts';
 
-/** The peer hears of a new speed only if it differs from the last by this factor. */
+/** The peer is told a new speed only if it differs from the last by this factor. */
 const NOTABLE_FACTOR = 2;
 
 type Extensions = Pick<SessionExtensions, 'numberOf' | 'send' | 'medium'>;
@@ -36,14 +36,14 @@ export class SessionCompression {
   readonly #extensions: Extensions;
   readonly #gauge = new LinkGauge();
   #toldSpeed = Number.POSITIVE_INFINITY;
-  #heardSpeed = Number.POSITIVE_INFINITY;
+  #reportedSpeed = Number.POSITIVE_INFINITY;
   /** Defined between the parts of a block. */
   #assembly: FrameAssembly | undefined;
 
   constructor(content: ContentCompression, extensions: Extensions) {
     this.#content = content;
     this.#extensions = extensions;
-    if (extensions.medium.crossesAir || content.hasSlowLink) this.#gauge.presumeSlow();
+    if (extensions.medium.hasWirelessEnd || content.hasSlowLink) this.#gauge.presumeSlow();
     this.#tellSpeed();
   }
 
@@ -60,7 +60,7 @@ export class SessionCompression {
   /** The bytes per second at which our uploads reach the peer. Undefined if they should not be compressed. */
   get slowUploadSpeed(): number | undefined {
     if (this.#extensions.numberOf(ZSTD) === undefined) return undefined;
-    const speed = Math.min(this.#heardSpeed, ifSlow(this.#content.uploadLimit));
+    const speed = Math.min(this.#reportedSpeed, ifSlow(this.#content.uploadLimit));
     return Number.isFinite(speed) ? speed : undefined;
   }
 
@@ -97,23 +97,23 @@ export class SessionCompression {
   }
 
   /** @returns undefined unless the message is a part of a block @throws {CompressionError} */
-  hear(payload: Uint8Array): ArrivedPart | undefined {
+  receive(payload: Uint8Array): ArrivedPart | undefined {
     const message = parseCompressionMessage(payload);
-    if (message?.type === 'speed') this.#heardSpeed = message.bytesPerSecond;
+    if (message?.type === 'speed') this.#reportedSpeed = message.bytesPerSecond;
     return message?.type === 'part' ? this.#add(message) : undefined;
   }
 
   /** An ordinary block arrives. @throws {CompressionError} */
-  plainBlockHeard(): void {
+  plainBlockReceived(): void {
     if (this.#assembly) throw interrupted();
     this.isReceiving = false;
   }
 
-  /** Tells the peer how slowly the link delivers, if that is news. */
+  /** Tells the peer how slowly the link delivers, if that has changed. */
   #tellSpeed(): void {
     const speed = Math.min(this.#gauge.bytesPerSecond, ifSlow(this.#content.downloadLimit));
-    const isNews = speed > this.#toldSpeed * NOTABLE_FACTOR || speed < this.#toldSpeed / NOTABLE_FACTOR;
-    if (!isNews) return;
+    const hasChanged = speed > this.#toldSpeed * NOTABLE_FACTOR || speed < this.#toldSpeed / NOTABLE_FACTOR;
+    if (!hasChanged) return;
     this.#toldSpeed = speed;
     this.#extensions.send(ZSTD, encodeSpeed(speed));
   }

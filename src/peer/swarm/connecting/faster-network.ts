@@ -59,7 +59,7 @@ export class FasterNetwork {
   }
 
   /** Handles a message of SK_ADDRESSES. */
-  hear(session: PeerSession, payload: Uint8Array): void {
+  receive(session: PeerSession, payload: Uint8Array): void {
     const asked = this.#races.get(session);
     const { endpoint } = session;
     if (asked?.hasAddresses || !endpoint) return;

@@ -21,7 +21,7 @@ const PEER_HOST = '198.51.100.1';
 class End {
   readonly #link: PeerLink;
   readonly out: MessageWriter;
-  heardBytes = 0;
+  receivedBytes = 0;
   isClosed = false;
 
   /** @param more messages to send together with the handshake */
@@ -33,7 +33,7 @@ class End {
     this.out.parts([Buffer.concat([handshake, ...more])]);
     link.start({
       chunk: (bytes) => {
-        this.heardBytes += bytes.length;
+        this.receivedBytes += bytes.length;
       },
       drained: () => {},
       closed: () => {
@@ -95,7 +95,7 @@ describe('A second connection, opened by the peer', { concurrency: true }, () =>
       await talk();
       const second = await connectBack();
       await waitFor('the second is closed', () => second.isClosed);
-      assert.equal(second.heardBytes, 0, 'the peer received our handshake');
+      assert.equal(second.receivedBytes, 0, 'the peer received our handshake');
       assert.deepEqual([first.isClosed, download.connections.sessions.size], [false, 1]);
     });
   }
@@ -116,7 +116,7 @@ describe('A second connection, opened by the peer', { concurrency: true }, () =>
     for (const chosen of ['first', 'second'] as const) {
       const { download, first, connectBack } = await connected(t, LARGER_ID);
       const second = await connectBack();
-      await waitFor('it is greeted on the second', () => second.heardBytes > HANDSHAKE_BYTES);
+      await waitFor('it is greeted on the second', () => second.receivedBytes > HANDSHAKE_BYTES);
       assert.deepEqual([first.isClosed, second.isClosed, download.connections.sessions.size], [false, false, 2]);
       const [kept, other] = chosen === 'first' ? [first, second] : [second, first];
       other.close();
@@ -128,7 +128,7 @@ describe('A second connection, opened by the peer', { concurrency: true }, () =>
   it('replaces the first if the peer has the larger ID and uses both', async (t) => {
     const { download, first, talk, connectBack } = await connected(t, LARGER_ID);
     const second = await connectBack();
-    await waitFor('it is greeted on the second', () => second.heardBytes > HANDSHAKE_BYTES);
+    await waitFor('it is greeted on the second', () => second.receivedBytes > HANDSHAKE_BYTES);
     await talk();
     second.out.signal(HAVE_NONE);
     await waitFor('the first is closed', () => first.isClosed);
@@ -148,7 +148,7 @@ describe('A connection from another address with the ID of a connected peer', { 
     const { download, first, talk, connectFrom } = await connected(t, SMALLER_ID);
     await talk();
     const owner = await connectFrom('203.0.113.1');
-    await waitFor('it is greeted or closed', () => owner.heardBytes >= HANDSHAKE_BYTES || owner.isClosed);
+    await waitFor('it is greeted or closed', () => owner.receivedBytes >= HANDSHAKE_BYTES || owner.isClosed);
     assert.equal(owner.isClosed, false);
     const again = await connectFrom('203.0.113.1');
     await waitFor('the next one is closed', () => again.isClosed);

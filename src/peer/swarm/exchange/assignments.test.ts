@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { planContent } from '../../../bittorrent/metainfo-create.ts';
 import {
+  Assignments,
   FIRST_WINDOW_BYTES,
   HANDLING_MS,
   LATE_MS,
   LEAST_WINDOW_BYTES,
-  Offers,
   OVERDUE,
   PROMPT_MS,
   RUNS,
@@ -14,29 +14,29 @@ import {
 
 const PIECE = 32 * 1024;
 const RUN = FIRST_WINDOW_BYTES / RUNS / PIECE;
-type Run = NonNullable<ReturnType<Offers<number>['next']>>;
+type Run = NonNullable<ReturnType<Assignments<number>['next']>>;
 
 function seeding(peers: number, pieces = 2_000, confirms = true) {
   const layout = planContent('content', [{ path: [], length: pieces * PIECE }], { pieceLength: PIECE });
   const holders = new Uint8Array(pieces);
   const speeds: number[] = [];
-  const offers = new Offers<number>({
+  const assignments = new Assignments<number>({
     layout,
     holders: (piece) => holders[piece],
     measured: (speed) => speeds.push(speed),
   });
-  for (let peer = 0; peer < peers; peer++) offers.enter(0, peer, { confirms, isPrompt: true });
-  const offer = (nowMs: number) => {
+  for (let peer = 0; peer < peers; peer++) assignments.enter(0, peer, { confirms, isPrompt: true });
+  const assign = (nowMs: number) => {
     const runs: Run[] = [];
-    for (let run = offers.next(nowMs); run; run = offers.next(nowMs)) runs.push(run);
+    for (let run = assignments.next(nowMs); run; run = assignments.next(nowMs)) runs.push(run);
     return runs;
   };
   const deliver = (nowMs: number, runs: readonly Run[], sentBytes = PIECE) => {
     for (const { peer, pieces } of runs) {
       for (const piece of pieces) {
-        offers.sent(nowMs, peer, piece, sentBytes);
+        assignments.sent(nowMs, peer, piece, sentBytes);
         holders[piece]++;
-        offers.confirmed(nowMs, peer, piece);
+        assignments.confirmed(nowMs, peer, piece);
       }
     }
   };
@@ -46,118 +46,118 @@ function seeding(peers: number, pieces = 2_000, confirms = true) {
       for (const [at, piece] of pieces.entries()) deliver(nowMs + at, [{ peer, pieces: [piece] }]);
     }
   };
-  return { offers, speeds, trickle, holders, offer, deliver };
+  return { assignments, speeds, trickle, holders, assign, deliver };
 }
 
 const piecesOf = (runs: readonly Run[]) => runs.flatMap(({ pieces }) => pieces);
 
-describe('Offers', () => {
+describe('Assignments', () => {
   it('name each piece once and in order, except those that a peer has', () => {
-    const { offers, holders, offer, deliver } = seeding(20, 500);
+    const { assignments, holders, assign, deliver } = seeding(20, 500);
     holders[7] = 1;
     const all: Run[] = [];
-    while (!offers.isExhausted) {
-      const runs = offer(0);
-      assert.ok(offers.isSending);
+    while (!assignments.isExhausted) {
+      const runs = assign(0);
+      assert.ok(assignments.isSending);
       deliver(0, runs);
       all.push(...runs);
     }
     assert.deepEqual(piecesOf(all), [...holders.keys()].toSpliced(7, 1));
     assert.equal(new Set(all.map(({ peer }) => peer)).size, 20);
-    assert.equal(offers.isSending, false);
+    assert.equal(assignments.isSending, false);
   });
 
   it('come in longer runs on a fast link, and in shorter ones on a slow link', () => {
-    const { offers, offer, deliver, trickle } = seeding(20);
-    deliver(1, offer(0));
-    const runs = offer(1);
+    const { assignments, assign, deliver, trickle } = seeding(20);
+    deliver(1, assign(0));
+    const runs = assign(1);
     assert.equal(runs[0].pieces.length, 2 * RUN);
     trickle(1 + PROMPT_MS, runs);
-    for (let round = 2; round < 8; round++) trickle((round + 1) * PROMPT_MS, offer(round * PROMPT_MS));
-    assert.equal(offers.window, LEAST_WINDOW_BYTES);
+    for (let round = 2; round < 8; round++) trickle((round + 1) * PROMPT_MS, assign(round * PROMPT_MS));
+    assert.equal(assignments.window, LEAST_WINDOW_BYTES);
   });
 
   it('do not shrink for receivers that are merely busy', () => {
-    const { offers, offer, deliver } = seeding(20);
-    deliver(3 * PROMPT_MS, offer(0));
-    assert.ok(offers.window > FIRST_WINDOW_BYTES);
+    const { assignments, assign, deliver } = seeding(20);
+    deliver(3 * PROMPT_MS, assign(0));
+    assert.ok(assignments.window > FIRST_WINDOW_BYTES);
   });
 
   it('measure the link by what has arrived, however much the system buffers', () => {
-    const { speeds, offer, deliver } = seeding(20);
-    deliver(HANDLING_MS + 1_000, offer(0));
+    const { speeds, assign, deliver } = seeding(20);
+    deliver(HANDLING_MS + 1_000, assign(0));
     assert.equal(speeds.at(-1), FIRST_WINDOW_BYTES);
   });
 
-  it('start small for an update, and do not grow with pieces that it takes from its own disk', () => {
-    const { offers, offer, deliver } = seeding(20);
-    deliver(1, offer(0), 0);
-    assert.equal(offers.window, LEAST_WINDOW_BYTES);
+  it('start small and do not grow if a receiver takes pieces from its own disk', () => {
+    const { assignments, assign, deliver } = seeding(20);
+    deliver(1, assign(0), 0);
+    assert.equal(assignments.window, LEAST_WINDOW_BYTES);
   });
 
   it('go to others if their receiver leaves, and so do pieces that only it had', () => {
-    const { offers, holders, offer, trickle } = seeding(1);
-    const first = offer(0);
+    const { assignments, holders, assign, trickle } = seeding(1);
+    const first = assign(0);
     assert.equal(first.length, 2, 'an unknown peer cannot take the whole window');
     trickle(PROMPT_MS, first.slice(0, 1));
     holders.fill(0);
-    offers.leave(0);
-    offers.enter(PROMPT_MS, 1, { confirms: true, isPrompt: true });
-    offers.enter(PROMPT_MS, 2, { confirms: true, isPrompt: true });
-    assert.deepEqual(piecesOf(offer(PROMPT_MS)).slice(0, 2 * RUN), piecesOf(first));
+    assignments.leave(0);
+    assignments.enter(PROMPT_MS, 1, { confirms: true, isPrompt: true });
+    assignments.enter(PROMPT_MS, 2, { confirms: true, isPrompt: true });
+    assert.deepEqual(piecesOf(assign(PROMPT_MS)).slice(0, 2 * RUN), piecesOf(first));
   });
 
   it('that silent peers hold delay an honest one only until they are late', () => {
-    const { offers, offer } = seeding(RUNS + 1);
-    offer(0);
-    assert.deepEqual(offers.tick(LATE_MS - 1), []);
-    assert.deepEqual(offer(LATE_MS - 1), []);
-    assert.equal(offers.tick(LATE_MS).length, RUNS);
+    const { assignments, assign } = seeding(RUNS + 1);
+    assign(0);
+    assert.deepEqual(assignments.tick(LATE_MS - 1), []);
+    assert.deepEqual(assign(LATE_MS - 1), []);
+    assert.equal(assignments.tick(LATE_MS).length, RUNS);
     assert.deepEqual(
-      offer(LATE_MS).map(({ peer }) => peer),
+      assign(LATE_MS).map(({ peer }) => peer),
       [RUNS, RUNS],
     );
   });
 
   it('that are overdue go to one other peer too, whatever the slow peer does next', () => {
-    const { offers, offer, deliver } = seeding(2);
-    const first = offer(0);
+    const { assignments, assign, deliver } = seeding(2);
+    const first = assign(0);
     const slow = first.filter(({ peer }) => peer === 0);
     deliver(
       1,
       first.filter(({ peer }) => peer === 1),
     );
-    offers.tick(OVERDUE * LATE_MS);
-    const again = offer(OVERDUE * LATE_MS);
+    assignments.tick(OVERDUE * LATE_MS);
+    const again = assign(OVERDUE * LATE_MS);
     assert.deepEqual(new Set(again.map(({ peer }) => peer)), new Set([1]));
     assert.deepEqual(piecesOf(again).slice(0, 2 * RUN), piecesOf(slow));
 
-    offers.leave(0);
+    assignments.leave(0);
     deliver(OVERDUE * LATE_MS + 1, again.slice(-1));
-    const later = piecesOf(offer(OVERDUE * LATE_MS + 1));
+    const later = piecesOf(assign(OVERDUE * LATE_MS + 1));
     assert.ok(Math.min(...later) > Math.max(...piecesOf(again)), String(later));
     assert.notDeepEqual(later, []);
   });
 
   it('are never overdue before a piece has arrived anywhere', () => {
-    const { offers, offer } = seeding(RUNS + 1);
-    const first = piecesOf(offer(0));
-    offers.tick(10 * OVERDUE * LATE_MS);
-    assert.equal(offer(10 * OVERDUE * LATE_MS)[0].pieces[0], first.length);
+    const { assignments, assign } = seeding(RUNS + 1);
+    const first = piecesOf(assign(0));
+    assignments.tick(10 * OVERDUE * LATE_MS);
+    assert.equal(assign(10 * OVERDUE * LATE_MS)[0].pieces[0], first.length);
   });
 
   it('continue for a client that never confirms a piece', () => {
-    const { offers, offer } = seeding(1, 2_000, false);
-    for (const piece of piecesOf(offer(0))) offers.sent(1, 0, piece, PIECE);
-    assert.equal(offer(1)[0].pieces[0], 2 * RUN);
-    assert.equal(offers.window, FIRST_WINDOW_BYTES, 'the buffers of the system say nothing about the link');
+    const { assignments, assign } = seeding(1, 2_000, false);
+    for (const piece of piecesOf(assign(0))) assignments.sent(1, 0, piece, PIECE);
+    assert.equal(assign(1)[0].pieces[0], 2 * RUN);
+    assert.equal(assignments.window, FIRST_WINDOW_BYTES, 'the buffers of the system say nothing about the link');
   });
 
   it('seldom go to a peer that passes nothing on', () => {
-    const { holders, offer, trickle } = seeding(2 * RUNS);
+    const { holders, assign, trickle } = seeding(2 * RUNS);
     const counts = new Uint8Array(2 * RUNS);
     for (let round = 0; round < 40; round++) {
-      const runs = offer(round * PROMPT_MS);
+      const runs = assign(round * PROMPT_MS);
       trickle((round + 1) * PROMPT_MS, runs);
       for (const { peer } of runs) counts[peer]++;
       for (const piece of piecesOf(runs.filter(({ peer }) => peer !== 0))) holders[piece]++;

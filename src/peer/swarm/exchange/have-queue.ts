@@ -6,7 +6,7 @@ export const LONGEST_STEP_MS = 100;
 /**
  * Decides when each peer is told of our new pieces. A HAVE in a packet of its own costs both sides as much CPU
  * time as a packet of data. So the peers are told in rotation, and each gets all that it has missed in one write. The
- * first to hear of a piece also get it sooner than if all asked together, and help to pass it on.
+ * first to learn of a piece also get it sooner than if all asked together, and help to pass it on.
  */
 export class HaveQueue<Peer> {
   readonly #tell: (peer: Peer, pieces: readonly number[]) => void;

@@ -7,7 +7,7 @@ export const LEAST_BUDGET_BYTES = 1024 * 1024;
 export const NEARBY_FRACTION = 1 / 4;
 /** If the links are faster than this machine, data piles up between its reads. The budget covers this many of them. */
 export const BUDGET_BURSTS = 8;
-/** Less than the memory for pieces, so that no peer takes all of it, and offered pieces find room. */
+/** Less than the memory for pieces, so that no peer takes all of it, and assigned pieces find room. */
 export const MOST_BUDGET_BYTES = 16 * 1024 * 1024;
 /** One peer gets at most its share of the budget, or this fraction if there are many. So a slow one cannot use it up. */
 const MOST_PARTS = 4;

@@ -44,7 +44,7 @@ describe('The request pipeline', () => {
     pipeline.add(5000, block(0, 1));
     assert.equal(pipeline.isStalled(1000 + STALL_MS - 1), false);
     assert.equal(pipeline.isStalled(1000 + STALL_MS), true);
-    pipeline.heard(2000 + STALL_MS);
+    pipeline.dataArrived(2000 + STALL_MS);
     assert.equal(pipeline.isStalled(1000 + 2 * STALL_MS), false);
   });
 

@@ -61,7 +61,7 @@ export class RequestPipeline {
   }
 
   /** Records that part or all of a block has arrived. */
-  heard(nowMs: number): void {
+  dataArrived(nowMs: number): void {
     this.#quietSinceMs = nowMs;
   }
 

@@ -46,9 +46,9 @@ export function nextToDial(
 
 function withAttempts(nowMs: number, candidates: Candidates, neighbours: readonly PeerEndpoint[]): PeerEndpoint[] {
   const names = new Set(neighbours.map(formatEndpoint));
-  const patienceMs = neighbours.length > 0 ? CONNECT_TIMEOUT_MS : DIALING_MS;
+  const timeoutMs = neighbours.length > 0 ? CONNECT_TIMEOUT_MS : DIALING_MS;
   const attempts = candidates
-    .busySince(nowMs - patienceMs)
+    .busySince(nowMs - timeoutMs)
     .filter(({ mayBeNearby, endpoint }) => mayBeNearby && !names.has(formatEndpoint(endpoint)));
   return [...neighbours, ...attempts.map(({ endpoint }) => endpoint)];
 }

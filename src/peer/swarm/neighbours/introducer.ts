@@ -6,18 +6,22 @@ import type { PeerSession } from '../session/peer-session.ts';
 import { type NeighboursOwner, takesIntroductions, tell } from './neighbour.ts';
 import { FIRST_NEIGHBOURS, NeighbourGraph, WANTED_NEIGHBOURS } from './neighbour-graph.ts';
 
-/** Introduces the connected peers of one content to each other. */
+/**
+ * Introduces the connected peers of one content to each other, so that each gets a few neighbours in a crowd of any
+ * size. One peer is told to `dial`, and the others to `expect` it. README.md has these messages.
+ */
 export class Introducer {
   readonly #owner: NeighboursOwner;
   /** The introductions that we have made. Peers may have other neighbours too. */
   readonly #graph: NeighbourGraph<PeerNumber>;
-  /** Peers that have got their first neighbours. */
-  readonly #welcomed = new Set<PeerSession>();
-  /** Peers whose question was answered since the last tick. */
+  /** Peers that `welcome` has given their first neighbours. */
+  readonly #introduced = new Set<PeerSession>();
+  /** Peers whose `ask` was answered since the last tick. Each gets one answer per tick. */
   readonly #answered = new Set<PeerSession>();
+  /** Peers that were sent `full`, and have not disconnected yet. */
   readonly #dismissed = new Set<PeerSession>();
-  /** For the file list and the manifest, by hash: the peers that have asked for it, in that order. */
-  readonly #askers = new Map<string, Set<PeerSession>>();
+  /** By the hash of a blob (the file list or the manifest): the peers that have requested it, earliest first. */
+  readonly #blobRequesters = new Map<string, Set<PeerSession>>();
 
   constructor(owner: NeighboursOwner) {
     this.#owner = owner;
@@ -39,39 +43,45 @@ export class Introducer {
     this.welcome();
   }
 
-  /** A publisher gives each newcomer neighbours unasked. If all peers did, everybody would meet everybody. */
+  /** Introduces each new peer to a few earlier ones. Only the origin does, or every peer would meet every other. */
   welcome(): void {
     if (!this.#owner.download.isOrigin || !this.#owner.needsSwarm) return;
     for (const session of this.#owner.sessions.values()) {
-      if (this.#welcomed.has(session) || !takesIntroductions(session) || !this.#isAvailable(session)) continue;
-      this.#introduce(session, this.#welcomed, FIRST_NEIGHBOURS);
-      this.#welcomed.add(session);
+      if (this.#introduced.has(session) || !takesIntroductions(session) || !this.#isAvailable(session)) continue;
+      this.#introduce(session, this.#introduced, FIRST_NEIGHBOURS);
+      this.#introduced.add(session);
     }
   }
 
-  /** The peer asks for more neighbours. @param known those that it has */
+  /** Answers the peer's `ask` for more neighbours. @param known the neighbours that it has already */
   answer(session: PeerSession, known: readonly PeerEndpoint[]): void {
     if (!session.isNearby || this.#answered.has(session) || !this.#owner.needsSwarm) return;
     this.#answered.add(session);
-    const names = new Set(known.map(nameOf));
-    const others = this.#nearby().filter(({ endpoint }) => endpoint && !names.has(nameOf(endpoint)));
-    // A peer that has enough asks because they are of no use.
+    const knownKeys = new Set(known.map(keyOf));
+    const others = this.#candidates().filter(({ endpoint }) => endpoint && !knownKeys.has(keyOf(endpoint)));
+    // A peer with enough neighbours asks only if they are useless, so it still gets one more.
     const missing = Math.max(1, WANTED_NEIGHBOURS - known.length);
     this.#introduce(session, others, Math.min(FIRST_NEIGHBOURS, missing));
   }
 
-  /** Makes sure that the peer has neighbours, and asks it to leave. If we closed the link, they might never arrive. */
+  /**
+   * Gives the peer enough neighbours, and asks it to disconnect. If we closed the link ourselves, the introductions
+   * could be lost.
+   */
   dismiss(session: PeerSession): void {
-    this.#introduce(session, this.#nearby(), FIRST_NEIGHBOURS - this.degreeOf(session));
+    this.#introduce(session, this.#candidates(), FIRST_NEIGHBOURS - this.degreeOf(session));
     this.#dismissed.add(session);
     tell(session, 'full', []);
   }
 
-  /** Returns neighbours of the peer that have asked for a blob before it; none if it must be served here. */
+  /**
+   * Returns neighbours of the peer that requested the blob earlier, and so can pass it on. Introduces one if there are
+   * none yet. An empty result means that we must send the blob ourselves.
+   */
   refer(session: PeerSession, hash: string): PeerEndpoint[] {
-    const askers = this.#askers.get(hash) ?? new Set();
-    this.#askers.set(hash, askers.add(session));
-    const order = [...askers];
+    const requesters = this.#blobRequesters.get(hash) ?? new Set();
+    this.#blobRequesters.set(hash, requesters.add(session));
+    const order = [...requesters];
     const earlier = order.slice(0, order.indexOf(session));
     const numbers = this.#graph.neighboursOf(session.number);
     const known = earlier.filter(({ number }) => numbers.includes(number));
@@ -80,29 +90,31 @@ export class Introducer {
   }
 
   left(session: PeerSession): void {
-    this.#welcomed.delete(session);
-    for (const [hash, askers] of this.#askers) {
-      askers.delete(session);
-      if (askers.size === 0) this.#askers.delete(hash);
+    this.#introduced.delete(session);
+    for (const [hash, requesters] of this.#blobRequesters) {
+      requesters.delete(session);
+      if (requesters.size === 0) this.#blobRequesters.delete(hash);
     }
     if (this.#dismissed.delete(session)) this.#graph.forget(session.number);
     else this.#graph.remove(session.number);
   }
 
-  #introduce(session: PeerSession, among: Iterable<PeerSession>, count: number): PeerSession[] {
+  /** Introduces the peer to at most `count` of the candidates. @returns the chosen ones */
+  #introduce(session: PeerSession, candidates: Iterable<PeerSession>, count: number): PeerSession[] {
     // A peer has two sessions while one replaces the other.
     const isOther = ({ peerId }: PeerSession) => Buffer.compare(peerId!, session.peerId!) !== 0;
-    const numbers = [...among].filter((each) => this.#isAvailable(each) && isOther(each)).map(({ number }) => number);
+    const available = [...candidates].filter((each) => this.#isAvailable(each) && isOther(each));
+    const numbers = available.map(({ number }) => number);
     const chosen = this.#graph.link(session.number, numbers, count).map((each) => this.#owner.sessions.get(each)!);
-    // These go first, so that their firewalls are open when the peer connects.
+    // Send `expect` before `dial`, so that the firewalls are open when the peer connects.
     for (const other of chosen) tell(other, 'expect', [session]);
     if (chosen.length > 0) tell(session, 'dial', chosen);
     return chosen;
   }
 
-  #nearby(): PeerSession[] {
+  #candidates(): PeerSession[] {
     const { sessions, download } = this.#owner;
-    // Older recipients of a sent content may have another key.
+    // A sent content needs a key, and peers that take no introductions may have another one.
     return [...sessions.values()].filter((each) => (download.info.sent ? takesIntroductions(each) : each.isNearby));
   }
 
@@ -112,6 +124,6 @@ export class Introducer {
   }
 }
 
-function nameOf({ host, port }: PeerEndpoint): string {
+function keyOf({ host, port }: PeerEndpoint): string {
   return formatEndpoint({ host: withoutZone(host), port });
 }

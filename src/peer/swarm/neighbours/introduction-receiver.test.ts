@@ -8,13 +8,14 @@ const naming = (...hosts: string[]) =>
 
 it('An introduction leads no closer than its sender is, and link-local addresses get our zone', () => {
   const message = naming('127.0.0.1', '224.0.0.1', '10.9.8.7', 'fe80::2%theirs');
-  const accepted = (sender: string) => new IntroductionReceiver(sender).hear(0, message).map(({ host }) => host);
+  const accepted = (sender: string) => new IntroductionReceiver(sender).receive(0, message).map(({ host }) => host);
   assert.deepEqual(accepted('fe80::9%ours'), ['10.9.8.7', 'fe80::2%ours']);
   assert.deepEqual(accepted('198.51.100.1'), []);
 });
 
 it('A peer can make us contact only a few others', () => {
   const receiver = new IntroductionReceiver('10.9.8.1');
-  const flood = (nowMs: number) => Array.from({ length: 100 }, () => receiver.hear(nowMs, naming('10.9.8.7'))).flat();
+  const flood = (nowMs: number) =>
+    Array.from({ length: 100 }, () => receiver.receive(nowMs, naming('10.9.8.7'))).flat();
   assert.deepEqual([flood(0).length, flood(INTRODUCED_EVERY_MS).length], [INTRODUCED_BURST, 1]);
 });

@@ -21,7 +21,7 @@ export class IntroductionReceiver {
   }
 
   /** Returns the peers to open the firewall for, and to add to the candidates. */
-  hear(nowMs: number, { type, peers }: Introduction): KnownPeer[] {
+  receive(nowMs: number, { type, peers }: Introduction): KnownPeer[] {
     if (type !== 'dial' && type !== 'expect') return [];
     const sender = withoutZone(this.#sender);
     // A link-local address is on the link of the sender.

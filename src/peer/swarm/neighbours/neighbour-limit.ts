@@ -8,7 +8,7 @@ import { ENOUGH_NEIGHBOURS } from './neighbour-graph.ts';
 export const MAX_NEIGHBOURS = 2 * ENOUGH_NEIGHBOURS;
 /** Nearby peers are accepted up to this number of sessions, so that they can be introduced before they must leave. */
 export const MAX_WITH_GUESTS = 3 * MAX_SESSIONS;
-/** The time that a peer has to show its use, to hear of others by PEX, or to leave after it was dismissed. */
+/** The time that a peer has to show its use, to learn of others by PEX, or to leave after it was dismissed. */
 export const GRACE_MS = 3_000;
 const TOO_MANY = 'the content has enough neighbours';
 

@@ -31,12 +31,12 @@ export class Neighbours {
     this.search.tick(nowMs);
   }
 
-  helloHeard(): void {
+  helloReceived(): void {
     this.introducer.welcome();
     this.#limit.enforce(this.#owner.download.now());
   }
 
-  hear(session: PeerSession, introduction: Introduction): void {
+  receive(session: PeerSession, introduction: Introduction): void {
     const { candidates, download } = this.#owner;
     const { link, endpoint = link.remote } = session;
     if (introduction.type === 'ask') this.introducer.answer(session, introduction.peers);
@@ -46,7 +46,7 @@ export class Neighbours {
     } else {
       const receiver = this.#receivers.get(session) ?? new IntroductionReceiver(link.remote.host);
       this.#receivers.set(session, receiver);
-      this.#meet(receiver.hear(download.now(), introduction));
+      this.#meet(receiver.receive(download.now(), introduction));
     }
   }
 

@@ -25,7 +25,7 @@ export interface PartialSourceOwner {
   isUnavailable(piece: number): boolean;
 }
 
-interface Offered {
+interface PartialPiece {
   readonly gaps: readonly Gap[];
   dueMs: number;
   waitMs: number;
@@ -38,7 +38,7 @@ interface Offered {
 export class PartialSource {
   readonly #owner: PartialSourceOwner;
   readonly #source: BlockSource;
-  #offered = new Map<number, Offered>();
+  #available = new Map<number, PartialPiece>();
   /** The pieces that were begun for this peer. Any other attempt at them would keep its zeros. */
   readonly #attempts = new Map<number, ActivePiece>();
   /** True if an attempt only waits for the peer to unchoke us, or for memory. */
@@ -59,7 +59,7 @@ export class PartialSource {
   }
 
   /** Takes a message of the peer. @param gaps in order */
-  hear(gaps: readonly Gap[]): void {
+  receive(gaps: readonly Gap[]): void {
     const { info, now } = this.#owner.download;
     const isInPiece = ({ piece, begin, length }: Gap) =>
       piece < info.pieceCount && begin + length <= pieceBytes(info, piece);
@@ -68,8 +68,8 @@ export class PartialSource {
     this.endAll();
     // The answers to earlier requests may have zeros that we do not expect.
     if (byPiece.size > 0) this.#source.requests.abandon((piece) => byPiece.has(piece));
-    this.#offered = new Map();
-    for (const [piece, gaps] of byPiece) this.#offered.set(piece, { gaps, dueMs, waitMs: FIRST_WAIT_MS });
+    this.#available = new Map();
+    for (const [piece, gaps] of byPiece) this.#available.set(piece, { gaps, dueMs, waitMs: FIRST_WAIT_MS });
   }
 
   /** The peer has rejected a request. */
@@ -85,7 +85,7 @@ export class PartialSource {
     const { requests, isDripping } = this.#source;
     const isFailing = requests.isChoking || isDripping || requests.pipeline.isStalled(nowMs);
     for (const piece of this.#attempts.keys()) if (isFailing || !this.has(piece)) this.#end(piece);
-    const due = this.#offered
+    const due = this.#available
       .entries()
       .filter(([piece, { dueMs }]) => dueMs <= nowMs && this.#owner.isUnavailable(piece))
       .take(PIECES_PER_TICK)
@@ -121,8 +121,8 @@ export class PartialSource {
   }
 
   #postpone(piece: number): void {
-    const offered = this.#offered.get(piece)!;
-    offered.dueMs = this.#owner.download.now() + offered.waitMs;
-    offered.waitMs = Math.min(2 * offered.waitMs, LONGEST_WAIT_MS);
+    const available = this.#available.get(piece)!;
+    available.dueMs = this.#owner.download.now() + available.waitMs;
+    available.waitMs = Math.min(2 * available.waitMs, LONGEST_WAIT_MS);
   }
 }

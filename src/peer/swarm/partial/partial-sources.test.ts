@@ -43,7 +43,7 @@ function setUp({ canFill = true } = {}) {
     const source = { number, requests, pieces: new RemotePieces(PIECES, picker), hidesPieces } as BlockSource;
     requests.unchoked(0);
     sources.set(number, source);
-    partial.hear(source, gaps);
+    partial.receive(source, gaps);
     return { source, asked };
   };
   const pass = (seconds: number, afterTick = () => {}) => {
@@ -109,7 +109,7 @@ describe('A peer that has part of a piece', () => {
     pass(1);
     source.requests.stalled();
     source.pieces.remove(3);
-    partial.hear(source, [gapIn(3)]);
+    partial.receive(source, [gapIn(3)]);
     assert.equal(source.requests.expects(1_000, blockOf(3)), false);
   });
 
@@ -126,7 +126,7 @@ describe('A peer that has part of a piece', () => {
     const { partial, counts, enter, pass } = setUp({ canFill: false });
     const gaps = Array.from({ length: PIECES }, (_, piece) => gapIn(piece));
     const { source, asked } = enter(gaps);
-    for (let i = 0; i < 100; i++) partial.hear(source, gaps);
+    for (let i = 0; i < 100; i++) partial.receive(source, gaps);
     pass(1);
     assert.deepEqual([counts.recipes, asked], [PIECES_PER_TICK, []]);
   });

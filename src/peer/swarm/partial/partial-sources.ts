@@ -12,7 +12,7 @@ interface SourcesOwner {
   readonly planner: { mayRequest(): boolean };
 }
 
-/** The connected peers that have offered parts of pieces. They are the last resort of a download. */
+/** The connected peers that have advertised parts of pieces. They are the last resort of a download. */
 export class PartialSources implements PartialSourceOwner {
   readonly filler: GapFiller;
   readonly #owner: SourcesOwner;
@@ -32,11 +32,11 @@ export class PartialSources implements PartialSourceOwner {
     for (const partial of this.#all.values()) partial.tick(nowMs);
   }
 
-  hear(source: BlockSource, gaps: readonly Gap[]): void {
+  receive(source: BlockSource, gaps: readonly Gap[]): void {
     const partial = this.#all.get(source) ?? new PartialSource(this, source);
     this.#all.set(source, partial);
     source.pieces.partial = partial;
-    partial.hear(gaps);
+    partial.receive(gaps);
   }
 
   rejected(source: BlockSource, piece: number): void {

@@ -15,29 +15,29 @@ export type GapsByPiece = ReadonlyMap<number, readonly Gap[]>;
 
 const NOTHING: GapsByPiece = new Map();
 
-export interface OfferedDownload extends Pick<DownloadStatus, 'info' | 'have' | 'state'> {
+export interface PartialDownload extends Pick<DownloadStatus, 'info' | 'have' | 'state'> {
   readonly userModified: UserModified['files'];
   readonly unwanted: Bitfield;
 }
 
-export interface OfferedFiles extends UploadedContent {
+export interface PartialFiles extends UploadedContent {
   /** See `readUntouched` in the store. Only this keeps edits from being sent. */
   readUntouched(offset: number, into: Uint8Array): Promise<boolean>;
 }
 
 /**
- * Offers what is left of the pieces that a finished download has lost with user-modified files. It stands between the
- * uploader and the files, and passes on the reads of all whole pieces.
+ * Uploads what is left of the pieces that a finished download has lost with user-modified files. It stands between
+ * the uploader and the files, and passes on the reads of all whole pieces.
  */
-export class PartialOffer implements UploadedContent {
-  readonly #download: OfferedDownload;
-  readonly #files: OfferedFiles;
+export class PartialUpload implements UploadedContent {
+  readonly #download: PartialDownload;
+  readonly #files: PartialFiles;
   /** Undefined if it must be computed again. Nothing is read until then. */
   #gaps: GapsByPiece | undefined;
   /** Pieces that the store has refused to read since the last `reset`. */
   #refused: readonly number[] = [];
 
-  constructor(download: OfferedDownload, files: OfferedFiles) {
+  constructor(download: PartialDownload, files: PartialFiles) {
     this.#download = download;
     this.#files = files;
   }
@@ -96,7 +96,7 @@ export class PartialOffer implements UploadedContent {
   /** @param block within one piece */
   async #readAroundGaps({ piece, begin, length }: Block, into: Uint8Array): Promise<void> {
     const gaps = this.#gaps?.get(piece);
-    if (!gaps) throw notOffered(piece);
+    if (!gaps) throw notAvailable(piece);
     const start = piece * this.#download.info.pieceLength;
     const end = begin + length;
     into.fill(0);
@@ -112,7 +112,7 @@ export class PartialOffer implements UploadedContent {
 
   /** The user has changed another file. @returns the error that makes the download look for it, once for each piece */
   #withdraw(piece: number): StoreError {
-    if (this.#download.state !== 'seeding' || this.#refused.includes(piece)) return notOffered(piece);
+    if (this.#download.state !== 'seeding' || this.#refused.includes(piece)) return notAvailable(piece);
     this.#refused = [...this.#refused, piece];
     this.#gaps = undefined;
     return new StoreError({ code: 'CHANGED', message: `a file of piece ${piece} was changed by another program` });
@@ -120,7 +120,7 @@ export class PartialOffer implements UploadedContent {
 }
 
 /** Returns the lost pieces that still have bytes of untouched files, as far as MAX_GAPS allows. */
-function findGaps({ info, have, userModified, unwanted }: OfferedDownload, refused: readonly number[]): GapsByPiece {
+function findGaps({ info, have, userModified, unwanted }: PartialDownload, refused: readonly number[]): GapsByPiece {
   const modified = new Set(userModified.map(({ index }) => index));
   const isLacking = (index: number) => modified.has(index) || unwanted.has(index);
   const byPiece = new Map<number, Gap[]>();
@@ -164,6 +164,6 @@ function gapsIn(layout: ContentLayout, piece: number, isLacking: (index: number)
   return gaps;
 }
 
-function notOffered(piece: number): StoreError {
+function notAvailable(piece: number): StoreError {
   return new StoreError({ code: NOT_OFFERED, message: `piece ${piece} is no longer offered` });
 }

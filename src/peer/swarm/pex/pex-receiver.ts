@@ -4,7 +4,7 @@ import { type ExchangedPeer, PEER_EXCHANGE_SECONDS, type PeerExchange } from '..
 import { mayTellOf } from '../../base/named-by-strangers.ts';
 
 /** Addresses accepted from one peer that it has not withdrawn. Further ones are ignored, or one peer could fill our tables. */
-export const MAX_HEARD_PEERS = 200;
+export const MAX_RECEIVED_PEERS = 200;
 /** A message may arrive this much less than a minute after the last one, because network delays vary. */
 const TOLERANCE_MS = 10_000;
 /** Some clients send their first two messages in a row. */
@@ -16,7 +16,7 @@ const FREE_MESSAGES = 2;
  * Does no I/O; the caller passes the time.
  */
 export class PexReceiver {
-  readonly #heard = new Set<string>();
+  readonly #received = new Set<string>();
   /** Messages that the peer may send now. */
   #allowed = FREE_MESSAGES;
   #lastMs: number | undefined;
@@ -25,13 +25,14 @@ export class PexReceiver {
    * @param sender the peer's address on this connection
    * @returns new peers to try; none if the message arrived too soon
    */
-  hear(nowMs: number, { added, dropped }: PeerExchange, sender: PeerAddress): ExchangedPeer[] {
+  receive(nowMs: number, { added, dropped }: PeerExchange, sender: PeerAddress): ExchangedPeer[] {
     if (!this.#mayTell(nowMs)) return [];
-    for (const peer of dropped) this.#heard.delete(formatEndpoint(peer));
+    for (const peer of dropped) this.#received.delete(formatEndpoint(peer));
     return added.filter((peer) => {
       const key = formatEndpoint(peer);
-      if (this.#heard.size >= MAX_HEARD_PEERS || this.#heard.has(key) || !mayTellOf(peer, sender.host)) return false;
-      this.#heard.add(key);
+      if (this.#received.size >= MAX_RECEIVED_PEERS || this.#received.has(key)) return false;
+      if (!mayTellOf(peer, sender.host)) return false;
+      this.#received.add(key);
       return true;
     });
   }

@@ -35,8 +35,8 @@ export class PexSender {
     for (const peer of connected) {
       const key = formatEndpoint(peer);
       gone.delete(key);
-      const isNews = key !== self && !this.#told.has(key) && this.#told.size + added.size < MAX_TOLD_PEERS;
-      if (isNews && added.size < MAX_EXCHANGED_PEERS) added.set(key, peer);
+      const isNew = key !== self && !this.#told.has(key) && this.#told.size + added.size < MAX_TOLD_PEERS;
+      if (isNew && added.size < MAX_EXCHANGED_PEERS) added.set(key, peer);
     }
     const dropped = [...gone].slice(0, MAX_EXCHANGED_PEERS);
     if (added.size === 0 && dropped.length === 0) return undefined;

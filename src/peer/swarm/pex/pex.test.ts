@@ -8,7 +8,7 @@ import {
   type PeerExchange,
   parsePeerExchange,
 } from '../../../bittorrent/peer-exchange.ts';
-import { MAX_HEARD_PEERS, PexReceiver } from './pex-receiver.ts';
+import { MAX_RECEIVED_PEERS, PexReceiver } from './pex-receiver.ts';
 import { MAX_TOLD_PEERS, PexSender } from './pex-sender.ts';
 
 const MINUTE = 60_000;
@@ -104,21 +104,21 @@ test('announces no further peers at the limit until some of them have left', () 
 
 test('returns an address only once, unless the peer withdrew it in between', () => {
   const listener = new PexReceiver();
-  assert.deepEqual(ports(listener.hear(0, { added: peers(1, 4), dropped: [] }, SENDER)), [1, 2, 3]);
-  assert.deepEqual(ports(listener.hear(1, { added: peers(2, 6), dropped: [peer(1)] }, SENDER)), [4, 5]);
-  assert.deepEqual(ports(listener.hear(MINUTE, { added: peers(1, 4), dropped: [] }, SENDER)), [1]);
+  assert.deepEqual(ports(listener.receive(0, { added: peers(1, 4), dropped: [] }, SENDER)), [1, 2, 3]);
+  assert.deepEqual(ports(listener.receive(1, { added: peers(2, 6), dropped: [peer(1)] }, SENDER)), [4, 5]);
+  assert.deepEqual(ports(listener.receive(MINUTE, { added: peers(1, 4), dropped: [] }, SENDER)), [1]);
 });
 
 test('ignores messages in quick succession but accepts one a minute', () => {
   const listener = new PexReceiver();
   const heard: number[] = [];
   for (let i = 0; i < 100; i++)
-    heard.push(...(ports(listener.hear(i, { added: [peer(i + 1)], dropped: [] }, SENDER)) ?? []));
+    heard.push(...(ports(listener.receive(i, { added: [peer(i + 1)], dropped: [] }, SENDER)) ?? []));
   assert.deepEqual(heard, [1, 2]);
   for (let i = 1; i < 20; i++) {
     // Each message is a few seconds early or late.
     const atMs = i * MINUTE + (i % 2 === 0 ? 4_000 : -4_000);
-    assert.equal(listener.hear(atMs, { added: [peer(200 + i)], dropped: [] }, SENDER).length, 1, `message ${i}`);
+    assert.equal(listener.receive(atMs, { added: [peer(200 + i)], dropped: [] }, SENDER).length, 1, `message ${i}`);
   }
 });
 
@@ -126,9 +126,9 @@ test('accepts a bounded number of addresses from one peer', () => {
   const listener = new PexReceiver();
   let heard = 0;
   for (let i = 0; i < 50; i++) {
-    heard += listener.hear(i * MINUTE, { added: peers(1 + 50 * i, 51 + 50 * i), dropped: [] }, SENDER).length;
+    heard += listener.receive(i * MINUTE, { added: peers(1 + 50 * i, 51 + 50 * i), dropped: [] }, SENDER).length;
   }
-  assert.equal(heard, MAX_HEARD_PEERS);
+  assert.equal(heard, MAX_RECEIVED_PEERS);
 });
 
 test('ignores addresses of this machine and private networks from a peer on the internet', () => {
@@ -136,7 +136,7 @@ test('ignores addresses of this machine and private networks from a peer on the 
     peer(1, host),
   );
   const hosts = (sender: string) =>
-    new PexReceiver().hear(0, { added, dropped: [] }, { host: sender, port: 9 }).map(({ host }) => host);
+    new PexReceiver().receive(0, { added, dropped: [] }, { host: sender, port: 9 }).map(({ host }) => host);
   assert.deepEqual(hosts('198.51.100.2'), ['203.0.113.9']);
   assert.deepEqual(hosts('192.168.1.7'), ['10.0.0.1', 'fd00::1', '203.0.113.9']);
   assert.deepEqual(hosts('127.0.0.1'), ['127.0.0.1', '::1', '10.0.0.1', 'fd00::1', '203.0.113.9']);

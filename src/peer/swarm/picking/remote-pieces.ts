@@ -7,7 +7,7 @@ import type { PiecePicker } from './piece-picker.ts';
  */
 export class RemotePieces {
   readonly bits: Bitfield;
-  /** Defined if it has offered parts of pieces. These do not count towards the availability. */
+  /** Defined if it has advertised parts of pieces. These do not count towards the availability. */
   partial: { readonly isInteresting: boolean; has(piece: number): boolean } | undefined;
   readonly #picker: PiecePicker;
   /** Number of its pieces that we need. */

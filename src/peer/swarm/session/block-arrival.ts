@@ -93,7 +93,7 @@ export class BlockArrival {
     const { pipeline } = this.#requests;
     // Otherwise, a peer could withhold what we requested for ever, and send a few other bytes now and then.
     const isRequested = pipeline.has(block);
-    if (isRequested) pipeline.heard(nowMs);
+    if (isRequested) pipeline.dataArrived(nowMs);
     this.#arrivedBytes = end;
     if (end < block.length) return undefined;
     const isWanted = this.#target !== undefined;

@@ -12,15 +12,15 @@ export class BlockUploads {
   readonly queue = new UploadQueue();
   /** True if the peer wants to request blocks. */
   isInterested = false;
-  /** The pieces that the peer may request although we have only parts of them. `PartialOffer` has told it so. */
+  /** The pieces that the peer may request although we have only parts of them. `PartialUpload` has told it so. */
   partial: ReadonlyMap<number, unknown> | undefined;
   readonly #download: DownloadStatus;
   readonly #out: MessageWriter;
   readonly #pieces: RemotePieces;
   #amChoking = true;
   /** Pieces that the peer may request while we choke it, and the bytes that it has requested this way. */
-  readonly #offered = new Set<number>();
-  #offeredBytes = 0;
+  readonly #allowedFast = new Set<number>();
+  #allowedFastBytes = 0;
 
   /** @param pieces the pieces of the peer */
   constructor(download: DownloadStatus, out: MessageWriter, pieces: RemotePieces) {
@@ -29,7 +29,7 @@ export class BlockUploads {
     this.#pieces = pieces;
   }
 
-  /** True while we accept no requests, except for the offered pieces. */
+  /** True while we accept no requests, except for the allowed-fast pieces. */
   get amChoking(): boolean {
     return this.#amChoking;
   }
@@ -41,14 +41,14 @@ export class BlockUploads {
     if (choking) for (const refused of this.queue.clear()) this.#out.reject(refused);
   }
 
-  /** Offers pieces that a new peer can request before we unchoke it (BEP 6). @param host address of the peer */
-  offerPieces(host: string): void {
+  /** Names the pieces that a new peer can request before we unchoke it (BEP 6). @param host address of the peer */
+  allowFastPieces(host: string): void {
     const { have, info } = this.#download;
     const ip = parseIp(host);
     if (!this.#out.supportsFast || !ip) return;
     for (const piece of allowedFastPieces(ip, info.infoHash, info.pieceCount, sha1)) {
       if (!have.has(piece)) continue;
-      this.#offered.add(piece);
+      this.#allowedFast.add(piece);
       this.#out.piece(ALLOWED_FAST, piece);
     }
   }
@@ -71,10 +71,10 @@ export class BlockUploads {
     for (const block of this.queue.ofPiece(piece)) this.cancel(block);
   }
 
-  /** True if a choked peer may request this block: each offered piece once, and only while it has few pieces. */
+  /** True if a choked peer may request this block: each allowed-fast piece once, and only while it has few pieces. */
   #mayAskChoked({ piece, length }: Block): boolean {
-    if (!this.#offered.has(piece) || this.#pieces.bits.count >= ALLOWED_FAST_PIECES) return false;
-    this.#offeredBytes += length;
-    return this.#offeredBytes <= this.#offered.size * this.#download.info.pieceLength;
+    if (!this.#allowedFast.has(piece) || this.#pieces.bits.count >= ALLOWED_FAST_PIECES) return false;
+    this.#allowedFastBytes += length;
+    return this.#allowedFastBytes <= this.#allowedFast.size * this.#download.info.pieceLength;
   }
 }

@@ -1,17 +1,17 @@
 import { SK_PARTIAL } from '../../../bittorrent/partial-pieces.ts';
 
 /**
- * Our own extension. A receiver tells a seeder that hides its pieces what to announce, in a message of one byte. The
- * seeder offers pieces with HAVE, and ends its offers with HAVE ALL.
+ * Our own extension for super-seeding. A receiver tells a seeder that hides its pieces what to announce, in a message
+ * of one byte. The seeder assigns pieces with HAVE, and ends super-seeding with HAVE ALL.
  */
-export const OFFERS = 'sk_offers';
+export const SUPER_SEEDING = 'sk_offers';
 export const EXCHANGE_NUMBERS = new Map([
-  [OFFERS, 20],
+  [SUPER_SEEDING, 20],
   [SK_PARTIAL, 21],
 ]);
 
 /** By their byte. The demand is `nothing` until the first message. */
-const DEMANDS = ['nothing', 'offers', 'everything'] as const;
+const DEMANDS = ['nothing', 'assigned', 'everything'] as const;
 export type Demand = (typeof DEMANDS)[number];
 
 export function encodeDemand(demand: Demand): Uint8Array {

@@ -14,7 +14,7 @@ export const HUGE_REQUESTS = 'sk_huge_requests';
  * them.
  */
 export const COMPLETE = 'sk_complete';
-/** Our own extension, see `Liveness`. Its one message has one byte: 1 if the sender hears the receiver, or 0. */
+/** Our own extension, see `Liveness`. Its one message has one byte: 1 if the other end's bytes arrive, or 0. */
 export const HEARTBEAT = 'sk_heartbeat';
 /**
  * Our own extension. Only machines that know the media of their cards name it. Its one message is empty, and says that

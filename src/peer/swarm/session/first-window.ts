@@ -7,16 +7,16 @@ import { FIRST_PIPELINE_BYTES, LEAST_PIPELINE_BYTES } from '../exchange/request-
 const WIRED_BYTES = 256 * 1024;
 
 export interface NewLink {
-  readonly crossesAir: boolean;
+  readonly hasWirelessEnd: boolean;
   readonly isNearby: boolean;
   /** Of blocks, so far. */
   readonly arrivedBytes: number;
 }
 
 /** Returns how many bytes a peer may owe us; undefined once the usual pipeline takes over. */
-export function firstWindow({ crossesAir, isNearby, arrivedBytes }: NewLink): number | undefined {
+export function firstWindow({ hasWirelessEnd, isNearby, arrivedBytes }: NewLink): number | undefined {
   // Over a long distance, slower growth than that of TCP would cost round trips.
   const grown = isNearby ? arrivedBytes / 2 : arrivedBytes;
   if (grown >= FIRST_PIPELINE_BYTES) return undefined;
-  return Math.max(crossesAir ? LEAST_PIPELINE_BYTES : WIRED_BYTES, grown);
+  return Math.max(hasWirelessEnd ? LEAST_PIPELINE_BYTES : WIRED_BYTES, grown);
 }

@@ -7,7 +7,7 @@
 export const HEARTBEAT_TICKS = 2;
 /** A connection is silent if expected bytes stay away for this long. */
 export const SILENT_TICKS = 5;
-/** The extra patience after a long gap ends once bytes have arrived in this many ticks without another such gap. */
+/** The longer timeout after a long gap ends once bytes have arrived in this many ticks without another such gap. */
 const STEADY_TICKS = 3;
 /** A connection is proven if bytes still arrive at this age. Some paths carry only the short first messages. */
 const PROVEN_TICKS = 3;
@@ -16,9 +16,9 @@ const PROVEN_TICKS = 3;
 export class Liveness {
   #ageTicks = 0;
   #quietTicks = 0;
-  #patienceTicks = SILENT_TICKS;
+  #timeoutTicks = SILENT_TICKS;
   #steadyTicks = 0;
-  #heardBytes = 0;
+  #receivedBytes = 0;
   #isProven = false;
 
   get ageTicks(): number {
@@ -32,7 +32,7 @@ export class Liveness {
 
   /** Stays true until a byte arrives. */
   get isSilent(): boolean {
-    return this.#quietTicks >= this.#patienceTicks;
+    return this.#quietTicks >= this.#timeoutTicks;
   }
 
   get isProven(): boolean {
@@ -40,25 +40,25 @@ export class Liveness {
   }
 
   /**
-   * @param heardBytes all bytes that have arrived so far
+   * @param receivedBytes all bytes that have arrived so far
    * @param isExpecting true if the peer should send something now
    */
-  tick(heardBytes: number, isExpecting: boolean): void {
+  tick(receivedBytes: number, isExpecting: boolean): void {
     this.#ageTicks++;
-    if (heardBytes === this.#heardBytes) {
+    if (receivedBytes === this.#receivedBytes) {
       if (isExpecting) this.#quietTicks++;
       return;
     }
-    this.#heardBytes = heardBytes;
+    this.#receivedBytes = receivedBytes;
     this.#isProven = this.#ageTicks >= PROVEN_TICKS;
     if (this.#quietTicks >= SILENT_TICKS) this.allowGapsOf(this.#quietTicks);
-    else if (++this.#steadyTicks >= STEADY_TICKS) this.#patienceTicks = SILENT_TICKS;
+    else if (++this.#steadyTicks >= STEADY_TICKS) this.#timeoutTicks = SILENT_TICKS;
     this.#quietTicks = 0;
   }
 
-  /** Raises the patience, so that a slow link is not replaced at each gap. */
+  /** Raises the timeout, so that a slow link is not replaced at each gap. */
   allowGapsOf(ticks: number): void {
-    this.#patienceTicks = Math.max(this.#patienceTicks, 2 * ticks);
+    this.#timeoutTicks = Math.max(this.#timeoutTicks, 2 * ticks);
     this.#steadyTicks = 0;
   }
 }

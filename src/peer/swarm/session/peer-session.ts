@@ -72,8 +72,8 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
   /** The handshake is complete. @returns the reason to reject the peer; undefined accepts it */
   admit(session: PeerSession, peerId: Uint8Array): string | undefined;
   /** The peer's first extended handshake has arrived. */
-  helloHeard(): void;
-  introductionHeard(session: PeerSession, introduction: Introduction): void;
+  helloReceived(): void;
+  introductionReceived(session: PeerSession, introduction: Introduction): void;
   /** Returns the peers that we may announce to this one. */
   knownPeers(receiver: PeerSession): Iterable<ExchangedPeer>;
   /** A block has arrived completely. @param others peers that were asked for it too */
@@ -134,8 +134,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   #sentHandshake = false;
   /** True if the peer was told that we have no pieces before this session began. */
   #saidNone = false;
-  #heardMs: number;
-  #heardBytes = 0;
+  #receivedMs: number;
+  #receivedBytes = 0;
 
   constructor(number: PeerNumber, link: PeerLink, owner: SessionOwner) {
     this.number = number;
@@ -161,19 +161,19 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       },
       pieceLost: (piece) => this.#lose(piece),
       seederMet: () => this.haveAll(),
-      helloHeard: () => owner.helloHeard(),
-      introductionHeard: (introduction) => owner.introductionHeard(this, introduction),
+      helloReceived: () => owner.helloReceived(),
+      introductionReceived: (introduction) => owner.introductionReceived(this, introduction),
       introduced: () => this.#introduced(),
-      airFound: () => this.#airFound(),
-      compressionHeard: (payload) => this.#hearCompression(payload),
-      otherHeard: (extension, payload) => owner.exchange.heard(this, extension, payload),
+      foundWireless: () => this.#foundWireless(),
+      compressionReceived: (payload) => this.#receiveCompression(payload),
+      otherReceived: (extension, payload) => owner.exchange.extensionReceived(this, extension, payload),
       statusTold: () => {
         if (this.#toldPieces && !this.isClosed && download.have.isFull) owner.piecesChanged(this);
       },
     });
     const now = download.now();
     this.connectedMs = now;
-    this.#heardMs = now;
+    this.#receivedMs = now;
     this.health = new SessionHealth(this, now);
     this.downMeter = new SpeedMeter(now);
     this.upMeter = new SpeedMeter(now);
@@ -231,14 +231,14 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   get firstWindow(): number | undefined {
-    const { crossesAir } = this.extensions.medium;
-    if (!crossesAir && (!this.compression || this.compression.isInvited)) return undefined;
-    return firstWindow({ crossesAir, isNearby: this.isNearby, arrivedBytes: this.downMeter.total });
+    const { hasWirelessEnd } = this.extensions.medium;
+    if (!hasWirelessEnd && (!this.compression || this.compression.isInvited)) return undefined;
+    return firstWindow({ hasWirelessEnd, isNearby: this.isNearby, arrivedBytes: this.downMeter.total });
   }
 
   /** True if the peer has sent more than its handshake. */
   get isTalking(): boolean {
-    return this.#heardBytes > HANDSHAKE_BYTES;
+    return this.#receivedBytes > HANDSHAKE_BYTES;
   }
 
   /** True if the arriving block takes too long. */
@@ -300,11 +300,11 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   /**
-   * Most peers that have a piece need not hear that we have it too, and such messages would be most of the traffic in a
+   * Most peers that have a piece need not know that we have it too, and such messages would be most of the traffic in a
    * nearly complete swarm. But a seeder that sent us the piece may wait for that before it sends more (BEP 16). So does
-   * one that offered us a piece that we then filled ourselves.
+   * one that assigned us a piece that we then filled ourselves.
    */
-  newsAmong(pieces: readonly number[]): readonly number[] {
+  piecesToAnnounce(pieces: readonly number[]): readonly number[] {
     const { bits } = this.pieces;
     if (!this.isEstablished) return [];
     if (this.hidesPieces) return bits.isFull ? [] : pieces;
@@ -312,13 +312,13 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   tellHaves(pieces: readonly number[]): void {
-    for (const piece of this.newsAmong(pieces)) this.out.piece(HAVE, piece);
+    for (const piece of this.piecesToAnnounce(pieces)) this.out.piece(HAVE, piece);
     if (this.#sentPieces.size > 0) for (const piece of pieces) this.#sentPieces.delete(piece);
   }
 
   /**
-   * Makes up for the pieces that `newsAmong` has left out. Otherwise two downloads would never learn that both are
-   * complete, and would stay connected. Other clients allow HAVE ALL only after the handshake (BEP 6).
+   * Makes up for the pieces that `piecesToAnnounce` has left out. Otherwise two downloads would never learn that both
+   * are complete, and would stay connected. Other clients allow HAVE ALL only after the handshake (BEP 6).
    */
   tellComplete(): void {
     if (this.pieces.bits.count > 0 && isSwarmkeeper(this.peerId!)) this.out.signal(HAVE_ALL);
@@ -345,7 +345,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   // ---- Callbacks of the link ----
 
   chunk(bytes: Uint8Array): void {
-    this.#hear(bytes.length, () => this.#parser.push(bytes));
+    this.#receive(bytes.length, () => this.#parser.push(bytes));
   }
 
   /** The link writes the rest of a long block straight into its piece. */
@@ -355,11 +355,11 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   filled(count: number): void {
-    this.#hear(count, () => {
+    this.#receive(count, () => {
       const { block, offset } = this.#parser.arriving!;
       this.#parser.skip(count);
-      this.downMeter.add(this.#heardMs, count);
-      const others = this.#arrival.filled(this.#heardMs, block, offset + count);
+      this.downMeter.add(this.#receivedMs, count);
+      const others = this.#arrival.filled(this.#receivedMs, block, offset + count);
       if (others) this.#blockArrived(block, others);
     });
   }
@@ -410,7 +410,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   unchoke(): void {
-    this.requests.unchoked(this.#heardMs);
+    this.requests.unchoked(this.#receivedMs);
     this.#owner.exchange.planner.update(this);
   }
 
@@ -427,9 +427,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   blockPart(block: Block, offset: number, part: Uint8Array): void {
-    this.compression?.plainBlockHeard();
-    this.downMeter.add(this.#heardMs, part.length);
-    const others = this.#arrival.take(this.#heardMs, block, offset, part);
+    this.compression?.plainBlockReceived();
+    this.downMeter.add(this.#receivedMs, part.length);
+    const others = this.#arrival.take(this.#receivedMs, block, offset, part);
     if (others) this.#blockArrived(block, others);
   }
 
@@ -466,15 +466,15 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.#toldPieces = true;
     if (!this.pieces.add(piece)) return;
     this.#hasNewPieces = true;
-    this.#owner.exchange.firstCopy.confirmed(this.#heardMs, this, piece);
+    this.#owner.exchange.firstCopy.confirmed(this.#receivedMs, this, piece);
   }
 
   bitfield(bits: Uint8Array): void {
-    this.#hearPieces(Bitfield.fromWire(bits, this.#download.info.pieceCount));
+    this.#receivePieces(Bitfield.fromWire(bits, this.#download.info.pieceCount));
   }
 
   haveAll(): void {
-    // Each of these five bytes would make us look at every piece, and a piece can be withdrawn in between.
+    // Each of these five bytes would make us check every piece, and a piece can be withdrawn in between.
     if (this.#saidAll) return;
     this.#saidAll = true;
     this.#owner.exchange.demand.revealed(this);
@@ -489,17 +489,17 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   extended(extension: number, payload: Uint8Array): void {
-    this.extensions.hear(extension, payload);
+    this.extensions.receive(extension, payload);
   }
 
   #checkHealth(nowMs: number): void {
     const { link, health } = this;
-    const change = health.tick(nowMs, link.arrivedBytes ?? this.#heardBytes, this.#owner.brake.has(link));
+    const change = health.tick(nowMs, link.arrivedBytes ?? this.#receivedBytes, this.#owner.brake.has(link));
     // On a slow link, TLS holds back the rest of a block for longer than its request may stay unanswered.
     const block =
       link.arrivedBytes === undefined ? undefined : (this.#parser.arriving?.block ?? this.compression?.arriving);
     const { pipeline } = this.requests;
-    if (block && pipeline.has(block)) pipeline.heard(health.heardMs);
+    if (block && pipeline.has(block)) pipeline.dataArrived(health.receivedMs);
     if (change === 'gone') this.close('the peer is silent', 'silence');
     else if (change === 'recovered') this.#log('delivers again');
     else if (change === 'stalled') {
@@ -513,12 +513,12 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   /** @param take processes the next `bytes` bytes */
-  #hear(bytes: number, take: () => void): void {
+  #receive(bytes: number, take: () => void): void {
     if (this.isClosed) return;
     const now = this.#download.now();
-    this.compression?.measure(bytes, now - this.#heardMs, this.#parser.isWithinMessage);
-    this.#heardMs = now;
-    this.#heardBytes += bytes;
+    this.compression?.measure(bytes, now - this.#receivedMs, this.#parser.isWithinMessage);
+    this.#receivedMs = now;
+    this.#receivedBytes += bytes;
     try {
       take();
       if (this.#hasNewPieces && !this.isClosed) this.#owner.piecesChanged(this);
@@ -548,18 +548,18 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     exchange.introduced(this);
   }
 
-  #airFound(): void {
+  #foundWireless(): void {
     this.compression?.presumeSlow();
-    this.#owner.exchange.airFound(this);
+    this.#owner.exchange.foundWireless(this);
   }
 
-  #hearCompression(payload: Uint8Array): void {
-    const part = this.compression?.hear(payload);
+  #receiveCompression(payload: Uint8Array): void {
+    const part = this.compression?.receive(payload);
     if (!part) return;
     const { block, frame } = part;
     // A few bytes could claim to be any block, and make the peer look fast.
-    this.downMeter.add(this.#heardMs, this.requests.pipeline.has(block) ? part.blockBytes : part.wireBytes);
-    const others = this.#arrival.takeCompressed(this.#heardMs, part);
+    this.downMeter.add(this.#receivedMs, this.requests.pipeline.has(block) ? part.blockBytes : part.wireBytes);
+    const others = this.#arrival.takeCompressed(this.#receivedMs, part);
     if (!others || !frame) return;
     this.#owner.compression?.frameArrived(block, frame);
     this.#blockArrived(block, others);
@@ -589,7 +589,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   /** Some clients, such as aria2, send another bitfield instead of many HAVE messages. */
-  #hearPieces(bits: Bitfield): void {
+  #receivePieces(bits: Bitfield): void {
     if (!this.#toldPieces) this.#setPieces(bits);
     else for (const piece of bits) if (!this.pieces.bits.has(piece)) this.have(piece);
   }

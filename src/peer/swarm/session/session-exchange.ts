@@ -13,7 +13,7 @@ export interface SessionExchange<Session> {
   readonly demand: { revealed(session: Session): void };
   entered(session: Session, isHiding: boolean): void;
   introduced(session: Session): void;
-  airFound(session: Session): void;
+  foundWireless(session: Session): void;
   rejected(session: Session, piece: number): void;
-  heard(session: Session, extension: number, payload: Uint8Array): void;
+  extensionReceived(session: Session, extension: number, payload: Uint8Array): void;
 }

@@ -35,8 +35,8 @@ import { CLIENT_NAME, COMPLETE, HEARTBEAT, HUGE_REQUESTS, OUR_NUMBERS, WIRELESS,
 export const LARGE_REQUEST_BYTES = 256 * 1024;
 /** One peer gets this many pieces of metadata, or this many copies if that is more. */
 const MAX_METADATA_SERVED = { pieces: 4096, copies: 4 };
-/** Versions of one peer that are looked at. Each may cost the check of a signature. */
-const MAX_VERSIONS_HEARD = 20;
+/** Versions of one peer that are checked. Each may cost the check of a signature. */
+const MAX_VERSIONS_RECEIVED = 20;
 
 /** What the extensions of a session need from its download. */
 export interface ExtensionsOwner {
@@ -49,7 +49,7 @@ export interface ExtensionsOwner {
   peersTold(peers: readonly PeerEndpoint[]): void;
   /** A peer reported our address as it sees it (BEP 10). */
   ownHostTold(host: string): void;
-  /** See `FasterNetwork.hear`. */
+  /** See `FasterNetwork.receive`. */
   addressesTold(from: SessionExtensions, payload: Uint8Array): void;
 }
 
@@ -66,15 +66,15 @@ export interface ExtensionsEvents {
   /** Both the peer and we have the complete content. */
   seederMet(): void;
   /** Its first extended handshake has arrived, which may be that of a visit. */
-  helloHeard(): void;
-  introductionHeard(introduction: Introduction): void;
+  helloReceived(): void;
+  introductionReceived(introduction: Introduction): void;
   /** `hasIntroduced` has become true. */
   introduced(): void;
   /** An end of the connection has proved to be wireless. */
-  airFound(): void;
-  compressionHeard(payload: Uint8Array): void;
+  foundWireless(): void;
+  compressionReceived(payload: Uint8Array): void;
   /** Any other message, which may be one of `EXCHANGE_NUMBERS`. */
-  otherHeard(extension: number, payload: Uint8Array): void;
+  otherReceived(extension: number, payload: Uint8Array): void;
   /** The peer has told more about itself, which may make the connection useless. */
   statusTold(): void;
 }
@@ -95,7 +95,7 @@ export class SessionExtensions {
   /** True while the peer's download is not ready for pieces. A further extended handshake ends that. */
   isVisit = false;
   /** False while the peer says that nothing arrives from us. */
-  hearsUs = true;
+  receivesOurBytes = true;
   readonly medium: SessionMedium;
   readonly #owner: ExtensionsOwner;
   readonly #events: ExtensionsEvents;
@@ -108,7 +108,7 @@ export class SessionExtensions {
   /** The status in our extended handshake. */
   #saidBlobs: Uint8Array | undefined;
   #saidVersion: Uint8Array | undefined;
-  #versionsHeard = 0;
+  #versionsReceived = 0;
   /** True while the backlog of an inherited connection is read. */
   #isCatchingUp = false;
 
@@ -120,7 +120,7 @@ export class SessionExtensions {
       clock: events.scope.clock,
       supports: (name) => this.supports(name),
       send: (name, payload) => this.send(name, payload),
-      airFound: () => events.airFound(),
+      foundWireless: () => events.foundWireless(),
     });
     if (!owner.download.info.isPrivate) this.#pex = { sender: new PexSender(), receiver: new PexReceiver() };
   }
@@ -215,36 +215,36 @@ export class SessionExtensions {
     if (number) this.#events.send(number, payload);
   }
 
-  sendHeartbeat(hearsPeer: boolean): void {
+  sendHeartbeat(isReceiving: boolean): void {
     const number = this.#numbers.get(HEARTBEAT);
-    if (number) this.#events.send(number, Uint8Array.of(Number(hearsPeer)));
+    if (number) this.#events.send(number, Uint8Array.of(Number(isReceiving)));
   }
 
   /** Sends a PEX message if one is due. @param receiver the address at which others reach the peer */
   tellPeers(nowMs: number, receiver: PeerEndpoint, known: Iterable<ExchangedPeer>): void {
     const number = this.#numbers.get(UT_PEX);
     if (!number) return;
-    const news = this.#pex?.sender.next(nowMs, known, receiver);
-    if (news) this.#events.send(number, encodePeerExchange(news));
+    const changes = this.#pex?.sender.next(nowMs, known, receiver);
+    if (changes) this.#events.send(number, encodePeerExchange(changes));
   }
 
   /**
    * @param extension 0 or one of our message IDs; others are ignored
    * @throws {ExtensionProtocolError}
    */
-  hear(extension: number, payload: Uint8Array): void {
-    if (extension === EXTENDED_HANDSHAKE) this.#hearHello(parseExtendedHandshake(payload));
-    else if (extension === OUR_NUMBERS.get(ZSTD)) this.#events.compressionHeard(payload);
+  receive(extension: number, payload: Uint8Array): void {
+    if (extension === EXTENDED_HANDSHAKE) this.#receiveHello(parseExtendedHandshake(payload));
+    else if (extension === OUR_NUMBERS.get(ZSTD)) this.#events.compressionReceived(payload);
     else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#serveMetadata(payload);
-    else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
-    else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
-    else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#hearIntroduction(payload);
+    else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#receivePeers(payload);
+    else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#receiveBlobs(payload);
+    else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#receiveIntroduction(payload);
     else if (extension === OUR_NUMBERS.get(SK_ADDRESSES)) this.#owner.addressesTold(this, payload);
-    else if (extension === OUR_NUMBERS.get(WIRELESS)) this.medium.hear();
-    else if (extension === OUR_NUMBERS.get(HEARTBEAT)) this.hearsUs = payload[0] === 1;
+    else if (extension === OUR_NUMBERS.get(WIRELESS)) this.medium.receive();
+    else if (extension === OUR_NUMBERS.get(HEARTBEAT)) this.receivesOurBytes = payload[0] === 1;
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));
-    } else this.#events.otherHeard(extension, payload);
+    } else this.#events.otherReceived(extension, payload);
   }
 
   /** The peers of a private content come only from its tracker (BEP 27). A sent one has none, and needs a key. */
@@ -253,7 +253,7 @@ export class SessionExtensions {
     return !isPrivate || sent !== undefined;
   }
 
-  #hearHello(handshake: ExtendedHandshake): void {
+  #receiveHello(handshake: ExtendedHandshake): void {
     const isKnown = this.hasIntroduced || this.isVisit;
     for (const [name, number] of handshake.extensions) {
       if (number === 0) this.#numbers.delete(name);
@@ -268,26 +268,26 @@ export class SessionExtensions {
       this.medium.ownHostTold(handshake.yourHost);
     }
     // Before the peer's manifest, which the version names.
-    if (handshake.version && ++this.#versionsHeard <= MAX_VERSIONS_HEARD) {
+    if (handshake.version && ++this.#versionsReceived <= MAX_VERSIONS_RECEIVED) {
       const sender = this.listenPort === undefined ? undefined : { host: this.#remote.host, port: this.listenPort };
       this.#owner.download.version?.hear(handshake.version, sender);
     }
     this.tellVersion();
-    if (handshake.blobs) this.#hearStatus(handshake.blobs);
+    if (handshake.blobs) this.#receiveStatus(handshake.blobs);
     if (this.isComplete && this.#owner.download.have.isFull) this.#events.seederMet();
-    if (!isKnown) this.#events.helloHeard();
+    if (!isKnown) this.#events.helloReceived();
     if (this.hasIntroduced || this.isVisit || this.#events.scope.isClosed) return;
     this.hasIntroduced = true;
     this.#events.introduced();
     this.#events.statusTold();
   }
 
-  #hearStatus(payload: Uint8Array): void {
+  #receiveStatus(payload: Uint8Array): void {
     const { manifest } = this.#owner.download;
     const status = parseBlobMessage(payload);
     if (!manifest || !this.#numbers.has(SK_BLOBS) || status?.type !== 'status') return;
     this.isVisit = status.isVisit && !this.hasIntroduced;
-    // An inherited channel has heard this status, and perhaps later ones.
+    // An inherited channel has received this status, and perhaps later ones.
     if (this.blobs && this.#isCatchingUp) return;
     if (!this.blobs) {
       this.blobs = new BlobChannel(manifest, this.#blobLink());
@@ -295,7 +295,7 @@ export class SessionExtensions {
       const present = encodeBlobMessage({ type: 'status', ...manifest.status });
       if (this.#saidBlobs && Buffer.compare(this.#saidBlobs, present) !== 0) this.blobs.tellStatus();
     }
-    this.blobs.hear(payload);
+    this.blobs.receive(payload);
   }
 
   #blobLink(): BlobLink {
@@ -303,19 +303,19 @@ export class SessionExtensions {
     return { scope, remote: this.#remote, send: (payload) => this.send(SK_BLOBS, payload), hasRoom };
   }
 
-  #hearIntroduction(payload: Uint8Array): void {
+  #receiveIntroduction(payload: Uint8Array): void {
     const introduction = this.supports(SK_NEIGHBOURS) && parseIntroduction(payload);
-    if (introduction) this.#events.introductionHeard(introduction);
+    if (introduction) this.#events.introductionReceived(introduction);
   }
 
-  #hearBlobs(payload: Uint8Array): void {
+  #receiveBlobs(payload: Uint8Array): void {
     const before = this.blobs?.status;
-    this.blobs?.hear(payload);
+    this.blobs?.receive(payload);
     if (this.blobs?.status !== before) this.#events.statusTold();
   }
 
-  #hearPeers(payload: Uint8Array): void {
-    const peers = this.#pex?.receiver.hear(this.#owner.download.now(), parsePeerExchange(payload), this.#remote);
+  #receivePeers(payload: Uint8Array): void {
+    const peers = this.#pex?.receiver.receive(this.#owner.download.now(), parsePeerExchange(payload), this.#remote);
     if (peers?.length) this.#owner.peersTold(peers);
   }
 

@@ -9,7 +9,10 @@ interface WatchedSession {
   readonly link: { readonly incoming: boolean };
   readonly isIntroducing: boolean;
   readonly out: { keepAlive(): void };
-  readonly extensions: Pick<SessionExtensions, 'hearsUs' | 'hasHeartbeats' | 'isVisit' | 'blobs' | 'sendHeartbeat'>;
+  readonly extensions: Pick<
+    SessionExtensions,
+    'receivesOurBytes' | 'hasHeartbeats' | 'isVisit' | 'blobs' | 'sendHeartbeat'
+  >;
   readonly requests: { readonly pipeline: { readonly requests: number } };
   readonly uploads: { readonly isInterested: boolean; readonly amChoking: boolean };
 }
@@ -18,25 +21,25 @@ interface WatchedSession {
 export class SessionHealth {
   readonly liveness = new Liveness();
   readonly #session: WatchedSession;
-  #heardBytes = 0;
-  #heardMs: number;
+  #receivedBytes = 0;
+  #receivedMs: number;
   #keptAliveMs: number;
   #isStalled = false;
 
   constructor(session: WatchedSession, nowMs: number) {
     this.#session = session;
-    this.#heardMs = nowMs;
+    this.#receivedMs = nowMs;
     this.#keptAliveMs = nowMs;
   }
 
   /** The last tick that found new bytes, or the link paused. */
-  get heardMs(): number {
-    return this.#heardMs;
+  get receivedMs(): number {
+    return this.#receivedMs;
   }
 
   /** True if one end has waited too long for the other. A second connection to the peer is accepted then. */
   get isSilent(): boolean {
-    return this.liveness.isSilent || !this.#session.extensions.hearsUs;
+    return this.liveness.isSilent || !this.#session.extensions.receivesOurBytes;
   }
 
   /** True if it is silent although the peer owes us something. We open a second connection ourselves then. */
@@ -46,17 +49,17 @@ export class SessionHealth {
 
   /**
    * Call this every second.
-   * @param heardBytes all bytes that have arrived so far
+   * @param receivedBytes all bytes that have arrived so far
    * @param isPaused true while our download rate keeps us from reading
    * @returns what has changed, if anything
    */
-  tick(nowMs: number, heardBytes: number, isPaused: boolean): 'stalled' | 'recovered' | 'gone' | undefined {
-    if (isPaused || heardBytes !== this.#heardBytes) this.#heardMs = nowMs;
-    this.#heardBytes = heardBytes;
-    if (nowMs - this.#heardMs >= SILENCE_MS) return 'gone';
+  tick(nowMs: number, receivedBytes: number, isPaused: boolean): 'stalled' | 'recovered' | 'gone' | undefined {
+    if (isPaused || receivedBytes !== this.#receivedBytes) this.#receivedMs = nowMs;
+    this.#receivedBytes = receivedBytes;
+    if (nowMs - this.#receivedMs >= SILENCE_MS) return 'gone';
     const { liveness } = this;
     const wasSilent = liveness.isSilent;
-    liveness.tick(heardBytes, !isPaused && (this.#owesBytes || this.#shouldAsk));
+    liveness.tick(receivedBytes, !isPaused && (this.#owesBytes || this.#shouldAsk));
     if (liveness.ageTicks % HEARTBEAT_TICKS === 0 || liveness.isSilent !== wasSilent) {
       this.#session.extensions.sendHeartbeat(!liveness.isSilent);
     }

@@ -30,7 +30,7 @@ export class PublisherCheck {
     return true;
   }
 
-  /** The next wait starts anew. */
+  /** Cancels the timeout. The next call of `holds` starts a new one. */
   end(): void {
     this.#timer?.cancel();
     this.#timer = undefined;

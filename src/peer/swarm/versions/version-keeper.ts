@@ -2,7 +2,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { encodeVersion, type Version } from '../../base/versions/version.ts';
 import { ContentVersion, type VersionOptions } from './content-version.ts';
 
-/** The content, as its keeper sees it. */
+/** What `VersionKeeper` needs from its content. */
 export interface VersionOwner {
   readonly sha1: string;
   readonly isPrivate: boolean;
@@ -11,7 +11,7 @@ export interface VersionOwner {
   readonly download:
     | { readonly isShared: boolean; readonly state: string; readonly hasWantedPieces: boolean }
     | undefined;
-  /** Stores `stored`, and tells whoever needs to know. */
+  /** Saves `stored` in the database, and notifies peers and listeners. */
   versionChanged(before: Version | undefined, stored: Uint8Array | undefined): void;
   awaitedKeyChanged(): void;
 }
@@ -53,9 +53,9 @@ export class VersionKeeper implements SessionVersion {
 
   hear(bytes: Uint8Array, sender: PeerEndpoint | undefined): void {
     const { download, isPrivate, isSwitching } = this.#owner;
-    // The key of a complete download is pinned, and a switch under way takes no other manifest.
+    // A complete content keeps its key. While the files are being put in place, the manifest must not change.
     if (download?.isShared || download?.state === 'seeding' || isSwitching) return;
-    this.#change(() => this.known.hear(bytes, isPrivate, sender));
+    this.#change(() => this.known.receive(bytes, isPrivate, sender));
   }
 
   /** Returns whether a version with this key is known, even a disputed one. */
@@ -75,13 +75,13 @@ export class VersionKeeper implements SessionVersion {
       }
       if (version) this.known.expect(version);
       if (this.known.current || this.#owner.download?.isShared) return;
-      for (const each of claimed) this.known.hear(encodeVersion(each), this.#owner.isPrivate, undefined);
+      for (const each of claimed) this.known.receive(encodeVersion(each), this.#owner.isPrivate, undefined);
     });
   }
 
   /** Call this when the files are open. @param stored what `peer.db` has */
   opened(stored: Uint8Array | undefined, isComplete: boolean): void {
-    this.known.recall(stored, isComplete);
+    this.known.restore(stored, isComplete);
     const now = this.known.stored;
     if (now && !isSame(stored, now)) this.#owner.versionChanged(undefined, now);
   }

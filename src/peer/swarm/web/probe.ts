@@ -20,12 +20,12 @@ const lookUp: LookUp = (url, signal) =>
  * Returns a file that we need and a mirror may have; undefined if there is none. It starts at a random piece, so large
  * files are the most likely: mirrors of other releases often have the same small ones.
  */
-export function fileToProbe({ info, picker, scope }: DownloadStatus, offered: PieceSet): number | undefined {
+export function fileToProbe({ info, picker, scope }: DownloadStatus, available: PieceSet): number | undefined {
   const { files, pieceCount, pieceLength } = info;
   const first = Math.floor(scope.random.next() * pieceCount);
   for (let i = 0; i < pieceCount; i++) {
     const piece = (first + i) % pieceCount;
-    if (!picker.needs(piece) || !offered.has(piece)) continue;
+    if (!picker.needs(piece) || !available.has(piece)) continue;
     const start = piece * pieceLength;
     const spans = fileSpans(files, start, start + pieceBytes(info, piece));
     const [longest] = spans.filter(({ file }) => files.isStored(file)).sort((a, b) => b.length - a.length);

@@ -64,7 +64,9 @@ export class Sparing {
   readonly #recheckWait = new Backoff(RECHECK_WAIT);
   /** The time and the totals when the current period began. */
   #start: Period;
-  /** True if our rate limit has held data back at any call in the current period. A single look may fall into a gap. */
+  /**
+   * True if our rate limit has held data back at any call in the current period. A single sample may fall into a gap.
+   */
   #hasReachedLimit = false;
   /** Defined while the web seeds are in use, from their first bytes on. */
   #measurement: Measurement | undefined;

@@ -51,7 +51,7 @@ interface Entry {
   readonly number: PeerNumber;
   readonly judged: JudgedPeer;
   session: WebSession | undefined;
-  /** True if it had no piece that we need when we last looked. */
+  /** True if it had no piece that we need at the last check. */
   isExhausted: boolean;
 }
 

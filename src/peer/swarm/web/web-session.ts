@@ -67,7 +67,7 @@ interface Fetch {
   readonly blocks: readonly Block[];
   /** The file that is being read, and when the server last sent anything. */
   file: number;
-  heardMs: number;
+  receivedMs: number;
 }
 
 /** A web seed while it is in use (BEP 19). It joins consecutive requests for blocks into range requests for files. */
@@ -163,10 +163,10 @@ export class WebSession implements BlockSource, ReaderOwner {
   /** Call this every second, before the planner's tick. */
   tick(nowMs: number): void {
     // While we do not read, the silence is not the server's fault.
-    if (this.#braked) this.requests.pipeline.heard(nowMs);
+    if (this.#braked) this.requests.pipeline.dataArrived(nowMs);
     for (const fetch of this.#fetches) {
-      if (this.#braked) fetch.heardMs = nowMs;
-      if (nowMs - fetch.heardMs < SILENCE_MS || this.isClosed) continue;
+      if (this.#braked) fetch.receivedMs = nowMs;
+      if (nowMs - fetch.receivedMs < SILENCE_MS || this.isClosed) continue;
       this.#fail(fetch, silenceError(this.#hasAnswered ? 'FAILED' : 'UNREACHABLE'));
     }
   }
@@ -230,7 +230,7 @@ export class WebSession implements BlockSource, ReaderOwner {
     this.#seed.receivedBytes += bytes;
     this.#seed.skippedBytes += skipped;
     this.downMeter.add(now, bytes);
-    this.requests.pipeline.heard(now);
+    this.requests.pipeline.dataArrived(now);
     this.#owner.brake.received(this, bytes);
     if (skipped === 0 || this.#seed.skippedBytes <= this.#download.info.size) return;
     const others = this.#owner.sources.values().filter((source) => source !== this);
@@ -260,7 +260,7 @@ export class WebSession implements BlockSource, ReaderOwner {
         arrival: new BlockArrival(this.number, this.#owner, this.#download.picker, this.requests),
         blocks,
         file: 0,
-        heardMs: this.#download.now(),
+        receivedMs: this.#download.now(),
       };
       this.#fetches.add(fetch);
       this.#scope.spawn(() => this.#fetch(fetch));
@@ -319,7 +319,7 @@ export class WebSession implements BlockSource, ReaderOwner {
           ? await reader.read(file, at, offset + length)
           : ZEROS.subarray(0, offset + length - at);
         const now = this.#download.now();
-        fetch.heardMs = now;
+        fetch.receivedMs = now;
         at += part.length;
         while (part.length > 0 && !isOver()) {
           const block = blocks[index];

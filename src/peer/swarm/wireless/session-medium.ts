@@ -8,7 +8,7 @@ export interface MediumLink {
   supports(extension: string): boolean;
   send(extension: string, payload: Uint8Array): void;
   /** An end of the connection has proved to be wireless. */
-  airFound(): void;
+  foundWireless(): void;
 }
 
 /** Which ends of one connection are wireless (`sk_wireless`). */
@@ -36,7 +36,7 @@ export class SessionMedium {
     return this.#isWirelessThere ? 'wireless' : 'wired';
   }
 
-  get crossesAir(): boolean {
+  get hasWirelessEnd(): boolean {
     return this.#isWirelessHere || this.#isWirelessThere;
   }
 
@@ -45,13 +45,13 @@ export class SessionMedium {
     if (this.#isWirelessHere || ownMedia(this.#link.clock).get(host) !== 'wireless') return;
     this.#isWirelessHere = true;
     this.#link.send(WIRELESS, new Uint8Array(0));
-    this.#link.airFound();
+    this.#link.foundWireless();
   }
 
   /** The peer has sent the extension's message. */
-  hear(): void {
+  receive(): void {
     if (this.#isWirelessThere) return;
     this.#isWirelessThere = true;
-    this.#link.airFound();
+    this.#link.foundWireless();
   }
 }

@@ -5,13 +5,13 @@ import type { DownloadStatus } from '../download-status.ts';
 import type { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { PeerSession } from '../session/peer-session.ts';
-import { AirTrials } from './wireless-trials.ts';
+import { WirelessTrials } from './wireless-trials.ts';
 
 /** A wired neighbour that has just run out of pieces will soon have more. */
 const SUPPLIED_MS = 1_000;
 
-/** What `AirSparing` needs from the connections of its download. */
-export interface AirOwner {
+/** What `WiredPreference` needs from the connections of its download. */
+export interface WiredPreferenceOwner {
   readonly download: DownloadStatus;
   readonly sessions: ReadonlyMap<PeerNumber, PeerSession>;
   readonly downMeter: Pick<SpeedMeter, 'bytesPerSecond'>;
@@ -24,31 +24,33 @@ interface Batch {
   readonly timer: Timer;
 }
 
-/** The receiver's rule: take nothing from wireless neighbours while wired sources keep up. `AirTrials` judges that. */
-export class AirSparing {
-  readonly #owner: AirOwner;
+/**
+ * The receiver's rule: take nothing from wireless neighbours while wired sources keep up. `WirelessTrials` judges that.
+ */
+export class WiredPreference {
+  readonly #owner: WiredPreferenceOwner;
   readonly #isNeeded: (seeder: BlockSource) => boolean;
-  /** The sessions with an end on the air. They are asked in this order, and one that was slow moves to the end. */
-  readonly #overAir = new LazyMap<PeerNumber, PeerSession>();
+  /** The sessions with a wireless end. They are asked in this order, and one that was slow moves to the end. */
+  readonly #wirelessSessions = new LazyMap<PeerNumber, PeerSession>();
   readonly #batches = new LazyMap<PeerNumber, Batch>();
-  /** Defined once a wired source was asked while a session crossed the air. */
-  #trials: AirTrials | undefined;
+  /** Defined once a wired source was asked while a session had a wireless end. */
+  #trials: WirelessTrials | undefined;
   /** When a block last came from a wired source. */
   #suppliedMs = Number.NEGATIVE_INFINITY;
 
   /** @param isNeeded see `SeederDemand.isNeeded` */
-  constructor(owner: AirOwner, isNeeded: (seeder: BlockSource) => boolean) {
+  constructor(owner: WiredPreferenceOwner, isNeeded: (seeder: BlockSource) => boolean) {
     this.#owner = owner;
     this.#isNeeded = isNeeded;
   }
 
   /** Call this when an end of the session proves to be wireless. */
   enter(session: PeerSession): void {
-    this.#overAir.set(session.number, session);
+    this.#wirelessSessions.set(session.number, session);
   }
 
   leave({ number }: PeerSession): void {
-    this.#overAir.delete(number);
+    this.#wirelessSessions.delete(number);
     this.#endBatch(number);
   }
 
@@ -69,17 +71,17 @@ export class AirSparing {
 
   /** Returns whether we may ask this seeder for any piece, whether or not it has announced it. */
   takesAll(source: BlockSource): boolean {
-    const session = this.#overAir.get(source.number);
+    const session = this.#wirelessSessions.get(source.number);
     if (!session?.hasAllPieces || this.#trials?.isFree) return false;
-    // A wireless seeder whose offers we refuse must still get its trials.
-    if (!isWiredSeeder(session)) return this.#trialsFor(source) !== undefined && this.refusesOffers(session);
+    // A wireless seeder whose assignments we refuse must still get its trials.
+    if (!isWiredSeeder(session)) return this.#trialsFor(source) !== undefined && this.refusesAssignments(session);
     if (this.#isNeeded(source)) return true;
     // The wired machines of a mixed room need the seeder's link for their first copy, and pass that on to us.
     return !this.#owner.sessions.values().some((each) => isWiredReceiver(each) && each.pieces.isInteresting);
   }
 
-  /** Returns whether to refuse a seeder's offers. Others would have to fetch those pieces from us, through the air. */
-  refusesOffers(seeder: PeerSession): boolean {
+  /** Returns whether to refuse a seeder's assignments. Others would have to fetch those pieces from us, over Wi-Fi. */
+  refusesAssignments(seeder: PeerSession): boolean {
     if (!seeder.extensions.medium.isWirelessHere || this.#trials?.isFree) return false;
     return isWiredSeeder(seeder) || this.#owner.download.now() - this.#suppliedMs < SUPPLIED_MS;
   }
@@ -88,16 +90,16 @@ export class AirSparing {
   goesInOrder(source: BlockSource): boolean {
     if (!source.isCompressing || !this.takesAll(source)) return false;
     // A trial needs a neighbour with other pieces than ours.
-    return this.#isFull || !this.#overAir.values().some(({ medium }) => medium === 'wireless');
+    return this.#isFull || !this.#wirelessSessions.values().some(({ medium }) => medium === 'wireless');
   }
 
-  /** Call this after requests were sent. @param isOffered true if a seeder has offered these pieces only to us */
-  asked(source: BlockSource, isOffered: boolean): void {
+  /** Call this after requests were sent. @param isAssigned true if a seeder has assigned these pieces only to us */
+  asked(source: BlockSource, isAssigned: boolean): void {
     const { download } = this.#owner;
-    if (this.#overAir.size === 0) return;
-    if (source.medium === 'wired') this.#trials ??= new AirTrials(download.now());
+    if (this.#wirelessSessions.size === 0) return;
+    if (source.medium === 'wired') this.#trials ??= new WirelessTrials(download.now());
     const trials = this.#trialsFor(source);
-    if (!trials || isOffered) return;
+    if (!trials || isAssigned) return;
     const { number, requests } = source;
     const { bytes } = requests.pipeline;
     const timer = download.scope.after(trials.quickMs(download.now(), bytes), () => this.#judge(number, false));
@@ -124,7 +126,7 @@ export class AirSparing {
   }
 
   /** Returns undefined unless the source is spared. */
-  #trialsFor(source: BlockSource): AirTrials | undefined {
+  #trialsFor(source: BlockSource): WirelessTrials | undefined {
     return this.#trials && source.medium === 'wireless' && this.#hasWiredSupply ? this.#trials : undefined;
   }
 
@@ -143,9 +145,9 @@ export class AirSparing {
   }
 
   #moveToEnd(number: PeerNumber): void {
-    const session = this.#overAir.get(number)!;
-    this.#overAir.delete(number);
-    this.#overAir.set(number, session);
+    const session = this.#wirelessSessions.get(number)!;
+    this.#wirelessSessions.delete(number);
+    this.#wirelessSessions.set(number, session);
   }
 
   #endBatch(number: PeerNumber): void {
@@ -154,11 +156,11 @@ export class AirSparing {
   }
 
   #planAgain(): void {
-    for (const session of [...this.#overAir.values()]) this.#owner.planner.update(session);
+    for (const session of [...this.#wirelessSessions.values()]) this.#owner.planner.update(session);
   }
 }
 
-/** A seeder that we reach through the air, but that is not on it. */
+/** A wired seeder that we reach through our own wireless card. */
 function isWiredSeeder(session: PeerSession): boolean {
   return session.extensions.medium.isWirelessHere && session.medium === 'wired' && session.hasAllPieces;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { AirTrials } from './wireless-trials.ts';
+import { WirelessTrials } from './wireless-trials.ts';
 
 const STEP_MS = 10;
 
@@ -18,32 +18,32 @@ function run(trials, { fromMs = 0, ms, wired, wireless }) {
   return wirelessBytes / (wirelessBytes + (wired * ms) / 1000);
 }
 
-describe('AirTrials', () => {
+describe('WirelessTrials', () => {
   it('costs little while neighbours are no faster than the wired sources', () => {
     for (const wired of [125_000, 600_000, 10_000_000]) {
-      const trials = new AirTrials(0);
+      const trials = new WirelessTrials(0);
       const share = run(trials, { ms: 60_000, wired, wireless: wired });
       assert.ok(share < 0.04, `${share} of the bytes at ${wired} bytes per second`);
       assert.ok(!trials.isFree);
     }
   });
 
-  it('frees the air within a second if the wired sources are slow', () => {
-    const trials = new AirTrials(0);
+  it('finds the channel free within a second if the wired sources are slow', () => {
+    const trials = new WirelessTrials(0);
     run(trials, { ms: 1_000, wired: 200_000, wireless: 10_000_000 });
     assert.ok(trials.isFree);
     assert.ok(trials.mostBatches(1_000) > 1);
   });
 
-  it('keeps the air free after one slow neighbour', () => {
-    const trials = new AirTrials(0);
+  it('keeps the channel free after one slow neighbour', () => {
+    const trials = new WirelessTrials(0);
     run(trials, { ms: 1_000, wired: 200_000, wireless: 10_000_000 });
     trials.wasSlow(1_000, 32_768);
     assert.ok(trials.isFree);
   });
 
-  it('compares a full channel with what the seeder could send, not with its few offers', () => {
-    const trials = new AirTrials(0);
+  it('compares a full channel with what the seeder could send, not with its few assignments', () => {
+    const trials = new WirelessTrials(0);
     run(trials, { ms: 1_000, wired: 600_000, wireless: 10_000_000 });
     run(trials, { fromMs: 1_000, ms: 6_000, wired: 50_000, wireless: 10_000_000 });
     for (let batch = 0; batch < 4; batch++) {
@@ -54,7 +54,7 @@ describe('AirTrials', () => {
   });
 
   it('ends a long pause when the wired sources slow down', () => {
-    const trials = new AirTrials(0);
+    const trials = new WirelessTrials(0);
     run(trials, { ms: 21_000, wired: 100_000, wireless: 90_000 });
     assert.ok(trials.isFull(21_000));
     run(trials, { fromMs: 21_000, ms: 4_000, wired: 1_000, wireless: 90_000 });

@@ -1,13 +1,16 @@
-// Decides whether the air has room for data from wireless peers. A machine cannot see that from its wired sources
-// alone: a full channel and a slow sender look alike. So it requests small batches from wireless neighbours, and
-// compares. On a full channel, a batch gets at most the share that a wired source gets, because both cross the same air.
+// Decides whether the Wi-Fi channel has room for data from wireless peers. A machine cannot see that from its wired
+// sources alone: a full channel and a slow sender look alike. So it requests small batches from wireless neighbours,
+// and compares. On a full channel, a batch gets at most the share that a wired source gets, because both share the
+// channel.
 
 import { SHORT_REQUEST_BYTES } from '../exchange/request-budget.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 
 /** A batch is quick if it arrives this many times as fast as the data from all wired sources. */
 const QUICK_FACTOR = 1.3;
-/** While the air is free, the batches of the whole room fill it. That is fine unless the wired sources did better. */
+/**
+ * While the channel is free, the batches of the whole room fill it. That is fine unless the wired sources did better.
+ */
 const STILL_QUICK_FACTOR = 1;
 /** Even on a free channel, a batch needs this long for its round trip. */
 const ROUND_TRIP_MS = 10;
@@ -15,7 +18,7 @@ const ROUND_TRIP_MS = 10;
 const BATCH_MS = 100;
 /** The wired sources are measured for this long before the first batch. */
 const FIRST_WAIT_MS = 500;
-/** The air is free from this score on. Each further point allows another batch at the same time. */
+/** The channel is free from this score on. Each further point allows another batch at the same time. */
 const FREE_SCORE = 2;
 const MOST_SCORE = 5;
 /** After a slow batch, the wired sources deliver this many times its bytes before the next; twice as many each time. */
@@ -26,7 +29,7 @@ const LONGEST_PAUSE_MS = 20_000;
 const SLOWED_SHARE = 0.5;
 
 /** A quick batch adds a point to a score, and a slow one takes one away. The caller passes the time. */
-export class AirTrials {
+export class WirelessTrials {
   readonly #wiredMeter: SpeedMeter;
   #score = 0;
   #pause = FIRST_PAUSE;
@@ -87,7 +90,7 @@ export class AirTrials {
     this.#pause = Math.min(LONGEST_PAUSE, 2 * this.#pause);
   }
 
-  /** While the air is free, a seeder sends only what it offers. That says nothing about what it could send. */
+  /** While the channel is free, a seeder sends only what it assigns. That says nothing about what it could send. */
   #wiredSpeed(nowMs: number): number {
     return Math.max(this.#wiredMeter.bytesPerSecond(nowMs), this.isFree ? this.#judgedSpeed : 0);
   }

@@ -7,7 +7,7 @@ import type { StateTable } from '../disk/state-table.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { DownloadChoices } from '../swarm/download-options.ts';
 import type { VersionOptions } from '../swarm/versions/content-version.ts';
-import type { OfferedAs } from './offered-as.ts';
+import type { OfferedAs } from './expected-torrent.ts';
 
 /** How to start a content. A preview gets only the list of files, and then waits for the user's choice. */
 export type StartMode = 'run' | 'paused' | PreviewMode;

@@ -32,7 +32,7 @@ import { ContentLoop, type LoopedContent } from './content-loop.ts';
 import type { AddOptions, AskedOffering, PeerContentOptions, PreviewMode, StartMode } from './content-options.ts';
 import { type ContentState, isStopped, type OpenFile, openFileOf, problemOf, shownState } from './content-state.ts';
 import { isHeldByUpdate, stopOf } from './next-state.ts';
-import { type OfferedAs, requireAsOffered } from './offered-as.ts';
+import { type OfferedAs, requireAsOffered } from './expected-torrent.ts';
 import { type ContentStall, StallWatch } from './stall.ts';
 
 export type { AddOptions, ContentState, PeerContentOptions, PeerSources, StartMode };

@@ -21,7 +21,7 @@ import { peersOfLink } from '../discovery/peers-of-link.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { AskedOffering } from './content-options.ts';
-import type { OfferedAs } from './offered-as.ts';
+import type { OfferedAs } from './expected-torrent.ts';
 
 /** What is known about a content to download. Pass it to `ContentList.download`. */
 export interface WantedContent extends LinkUrls, AskedOffering {

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import { requireAsOffered } from '../../peer/content/offered-as.ts';
+import { requireAsOffered } from '../../peer/content/expected-torrent.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { shownName } from '../../runtime/text/visible-text.ts';
 import type { PlacedEntry } from '../entries/entry.ts';

@@ -2,7 +2,7 @@ import { encode } from '../../bittorrent/bencode.ts';
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { SENDER_BYTES } from '../../net/discovery/mdns-notice.ts';
 import { VERSION_BYTES } from '../../peer/base/versions/version.ts';
-import type { OfferedAs } from '../../peer/content/offered-as.ts';
+import type { OfferedAs } from '../../peer/content/expected-torrent.ts';
 import { PROTOCOL } from '../base/protocol.ts';
 import type { Answer } from '../entries/entry-record.ts';
 import { HAND_OUT_ID_BYTES } from '../versions/signing/hand-outs.ts';

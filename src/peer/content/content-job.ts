@@ -1,7 +1,7 @@
 // The database has the torrent and the files of a content. Its job is everything else that the next run needs. The
 // `ContentOwner` stores it as JSON, so its keys must not change.
 
-import { formatMagnet, type LinkUrls } from '../../bittorrent/magnet.ts';
+import { formatMagnet, type LinkUrls, parseMagnet } from '../../bittorrent/magnet.ts';
 import type { PeerContentOptions, PreviewMode } from './content-options.ts';
 import type { PeerContent } from './peer-content.ts';
 
@@ -20,8 +20,10 @@ export interface ContentJob {
 }
 
 /** The URLs are not part of `magnet`: escaping them could make it too long to be read again. */
-interface SavedLink extends Pick<PeerContentOptions, 'folder' | 'saveAs' | 'offered'>, LinkUrls {
+interface SavedLink extends Pick<PeerContentOptions, 'folder' | 'saveAs'>, LinkUrls {
   readonly magnet: string;
+  /** `PeerContentOptions.expected`. */
+  readonly offered?: PeerContentOptions['expected'];
 }
 
 /** What `ContentList` needs from the layer above it. */
@@ -37,7 +39,7 @@ export interface ContentOwner {
 
 /** Returns undefined if the database has all there is to know. */
 export function jobOf(content: PeerContent): ContentJob | undefined {
-  const { infoHash, name, tiers, folder, saveAs, offered, isPausedByHand: isPaused, previewMode: preview } = content;
+  const { infoHash, name, tiers, folder, saveAs, expected, isPausedByHand: isPaused, previewMode: preview } = content;
   const publisher = content.state === 'seeding' ? undefined : content.versions.namedKey;
   if (isPaused && content.sent) return { isPaused, publisher, isSent: true };
   const {
@@ -51,7 +53,12 @@ export function jobOf(content: PeerContent): ContentJob | undefined {
   if (content.download || content.sent || content.isStaged || metainfo)
     return isPaused || publisher !== undefined ? { isPaused, preview, publisher } : undefined;
   const magnet = formatMagnet({ infoHash, trackers: tiers.flat(), peers: [], ...(name !== undefined && { name }) });
-  return { isPaused, preview, publisher, link: { magnet, folder, saveAs, offered, webSeeds, torrentUrls } };
+  return { isPaused, preview, publisher, link: { magnet, folder, saveAs, offered: expected, webSeeds, torrentUrls } };
+}
+
+/** Returns the options that start the download of a saved link again. */
+export function optionsOfLink({ offered, ...link }: SavedLink): PeerContentOptions {
+  return { ...parseMagnet(link.magnet), ...link, expected: offered };
 }
 
 const NOTHING_PENDING: Partial<PeerContentOptions> = {};

@@ -2,14 +2,13 @@
 
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { parseMagnet } from '../../bittorrent/magnet.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Content as StoredContent } from '../store/database.ts';
 import { toStoreError } from '../store/storage-messages.ts';
 import { ContentVersion } from '../swarm/versions/content-version.ts';
-import { type ContentOwner, jobOf } from './content-job.ts';
+import { type ContentOwner, jobOf, optionsOfLink } from './content-job.ts';
 import type { PeerContentOptions, StartMode } from './content-options.ts';
 import type { DownloadManager } from './download-manager.ts';
 import type { ContentGetOptions } from './get-options.ts';
@@ -96,7 +95,7 @@ export class ContentList {
     // A link may have been saved before its metadata arrived. It then comes second, and changes nothing.
     const all: Iterable<PeerContentOptions> = [
       ...stored.map(optionsOf),
-      ...savedJobs.values().flatMap(({ link }) => (link ? [{ ...parseMagnet(link.magnet), ...link }] : [])),
+      ...savedJobs.values().flatMap(({ link }) => (link ? [optionsOfLink(link)] : [])),
     ].values();
     const restored = Promise.withResolvers<void>();
     let announcedAfter = restored.promise;

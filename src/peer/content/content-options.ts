@@ -7,7 +7,7 @@ import type { StateTable } from '../disk/state-table.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { DownloadChoices } from '../swarm/download-options.ts';
 import type { VersionOptions } from '../swarm/versions/content-version.ts';
-import type { OfferedAs } from './expected-torrent.ts';
+import type { ExpectedTorrent } from './expected-torrent.ts';
 
 /** How to start a content. A preview gets only the list of files, and then waits for the user's choice. */
 export type StartMode = 'run' | 'paused' | PreviewMode;
@@ -50,7 +50,7 @@ export interface AddOptions {
 }
 
 /** Where the caller wants a content to be visible. The owner decides, and calls `PeerContent.setAudience`. */
-export interface AskedOffering {
+export interface AskedVisibility {
   /** Used if the owner has stored none yet. Default: the networks that this machine is in. */
   readonly networks?: NetworkIds | undefined;
   /** True if it comes from a torrent file or a magnet link. See `AnnouncedContent`. */
@@ -58,7 +58,7 @@ export interface AskedOffering {
 }
 
 /** What a `PeerContent` starts with. */
-export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions, LinkUrls, AskedOffering {
+export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, VersionOptions, LinkUrls, AskedVisibility {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   /** A torrent file. If omitted, it is fetched from peers. */
@@ -75,8 +75,8 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   /** Its name and its size in bytes, if known without a torrent file. */
   readonly name?: string | undefined;
   readonly size?: number | undefined;
-  /** For a content from an offer. If its torrent file says something else, no file is opened. */
-  readonly offered?: OfferedAs | undefined;
+  /** If its torrent file has another name or size, no file is opened. */
+  readonly expected?: ExpectedTorrent | undefined;
   /** True if the user has not asked for it. See `PeerContent.listLimits`. */
   readonly isUnsolicited?: boolean | undefined;
   /** For a sent content, whose connections must prove a key. Its torrent file must have the same secret. */

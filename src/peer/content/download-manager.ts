@@ -224,7 +224,7 @@ export class DownloadManager implements ContentHost {
     onFailure?: 'pause',
   ): Promise<PeerContent> {
     const there = this.contents.get(formatInfoHash(options.infoHash));
-    if (options.offered) there?.offeredAgain(options.offered);
+    if (options.expected) there?.setExpected(options.expected);
     there?.versions.learn(options);
     there?.addPeers([...(options.peers ?? []), ...(options.neighbours ?? [])]);
     if (there) return there;

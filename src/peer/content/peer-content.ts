@@ -29,10 +29,10 @@ import type { TorrentUrls } from '../swarm/web/torrent-urls.ts';
 import type { WebSeedProblem } from '../swarm/web/web-seed.ts';
 import { ContentAnnounces, type PeerSources } from './content-announces.ts';
 import { ContentLoop, type LoopedContent } from './content-loop.ts';
-import type { AddOptions, AskedOffering, PeerContentOptions, PreviewMode, StartMode } from './content-options.ts';
+import type { AddOptions, AskedVisibility, PeerContentOptions, PreviewMode, StartMode } from './content-options.ts';
 import { type ContentState, isStopped, type OpenFile, openFileOf, problemOf, shownState } from './content-state.ts';
+import { type ExpectedTorrent, requireExpected } from './expected-torrent.ts';
 import { isHeldByUpdate, stopOf } from './next-state.ts';
-import { type OfferedAs, requireAsOffered } from './expected-torrent.ts';
 import { type ContentStall, StallWatch } from './stall.ts';
 
 export type { AddOptions, ContentState, PeerContentOptions, PeerSources, StartMode };
@@ -145,7 +145,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return problemOf(this.#loop.state)?.paths?.map((path) => join(this.folder, path));
   }
 
-  get askedOffering(): AskedOffering {
+  get askedVisibility(): AskedVisibility {
     return this.#options;
   }
 
@@ -347,9 +347,9 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#metainfo?.info.sent ?? this.#options.sent;
   }
 
-  /** What its torrent must say, if it comes from an offer. */
-  get offered(): OfferedAs | undefined {
-    return this.#options.offered;
+  /** The name and size that its torrent must have, if the caller gave them. */
+  get expected(): ExpectedTorrent | undefined {
+    return this.#options.expected;
   }
 
   /** The latest replies of the trackers; undefined while it is not announced. */
@@ -504,10 +504,10 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (this.isManifestMissing) this.#seekManifest();
   }
 
-  /** Lets a later offer that was accepted count instead of the first one, which may have been false. */
-  offeredAgain(offered: OfferedAs): void {
-    if (this.offered && !this.#torrent)
-      this.#options = { ...this.#options, offered, name: offered.name, size: offered.size };
+  /** Replaces `expected`, which may have been wrong. Does nothing if there is none, or once the torrent is known. */
+  setExpected(expected: ExpectedTorrent): void {
+    if (this.expected && !this.#torrent)
+      this.#options = { ...this.#options, expected, name: expected.name, size: expected.size };
   }
 
   addPeers(peers: readonly KnownPeer[]): void {
@@ -787,7 +787,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   #learn(torrent: Uint8Array): void {
     const { info } = readMetainfo(torrent);
     const { sent } = info;
-    if (this.offered) requireAsOffered(this.offered, info);
+    if (this.expected) requireExpected(this.expected, info);
     const promised = this.#options.sent;
     // After a restart, only the torrent file keeps it private.
     if (promised && !(sent && Buffer.from(sent.secret).equals(promised.secret))) {

@@ -20,11 +20,11 @@ import type { Network } from '../discovery/network/network.ts';
 import { peersOfLink } from '../discovery/peers-of-link.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
-import type { AskedOffering } from './content-options.ts';
-import type { OfferedAs } from './expected-torrent.ts';
+import type { AskedVisibility } from './content-options.ts';
+import type { ExpectedTorrent } from './expected-torrent.ts';
 
 /** What is known about a content to download. Pass it to `ContentList.download`. */
-export interface WantedContent extends LinkUrls, AskedOffering {
+export interface WantedContent extends LinkUrls, AskedVisibility {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly metainfo?: Uint8Array;
@@ -33,8 +33,8 @@ export interface WantedContent extends LinkUrls, AskedOffering {
   readonly saveAs?: string | undefined;
   /** Bytes. */
   readonly size?: number | undefined;
-  /** See `PeerContentOptions.offered`. */
-  readonly offered?: OfferedAs | undefined;
+  /** See `PeerContentOptions.expected`. */
+  readonly expected?: ExpectedTorrent | undefined;
   /** Trackers of the torrent or magnet link. If empty, peers come only from the cluster and the user. */
   readonly trackers: readonly string[];
   readonly peers: readonly PeerEndpoint[];

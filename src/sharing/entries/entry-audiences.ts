@@ -55,7 +55,7 @@ export class EntryAudiences {
   /** Call this when a content has joined an entry. @param former the record of the entry that the same item had before */
   joined(entry: Entry, content: PeerContent | undefined, former?: Offering): void {
     const { networks: own, isUnlisted } = entry.saved ?? {};
-    const asked = content?.askedOffering;
+    const asked = content?.askedVisibility;
     const known = own || former?.networks ? [...(own ?? []), ...(former?.networks ?? [])] : undefined;
     const networks = known ?? this.#firstNetworks(content);
     this.#set(entry, { networks, isUnlisted: isUnlisted || former?.isUnlisted || asked?.isUnlisted || undefined });
@@ -72,7 +72,7 @@ export class EntryAudiences {
   /** What is sent needs a key, and its delivery has networks of its own. It must not open them for a later share. */
   #firstNetworks(content: PeerContent | undefined): NetworkIds | undefined {
     if (!content || content.sent || this.isRestoring) return undefined;
-    return content.askedOffering.networks ?? this.#parts.discovery.networks.here().ids;
+    return content.askedVisibility.networks ?? this.#parts.discovery.networks.here().ids;
   }
 
   /** @returns whether the record has changed */

@@ -81,7 +81,7 @@ export interface StoredTwin {
 export interface EntryRecord {
   /** Where it is offered to neighbours. Missing if it has only sent contents. See `entry-audiences.ts`. */
   readonly networks?: NetworkIds | undefined;
-  /** See `AskedOffering`. */
+  /** See `AskedVisibility`. */
   readonly isUnlisted?: boolean | undefined;
   /** Its content, until that has a place. */
   readonly sha1?: string | undefined;

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Sent } from '../../bittorrent/metainfo.ts';
 import type { Version } from '../../peer/base/versions/version.ts';
-import type { AskedOffering } from '../../peer/content/content-options.ts';
+import type { AskedVisibility } from '../../peer/content/content-options.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { FileCopies } from '../../peer/disk/file-layer.ts';
 import { pathOfPlace } from '../../peer/disk/place.ts';
@@ -25,7 +25,7 @@ import { isMovedAway, isSameFile, type Verdict, verdictOn } from './same-bytes.t
 
 export interface SharePathOptions
   extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isSent' | 'isWatched'>,
-    Pick<AskedOffering, 'networks'> {
+    Pick<AskedVisibility, 'networks'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
   readonly sentBy?: string | undefined;
   /** The name under which the path was sent before. It stays if the files are the same, and so does their sha1. */

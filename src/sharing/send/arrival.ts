@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import { requireAsOffered } from '../../peer/content/expected-torrent.ts';
+import { requireExpected } from '../../peer/content/expected-torrent.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { shownName } from '../../runtime/text/visible-text.ts';
 import type { PlacedEntry } from '../entries/entry.ts';
@@ -83,7 +83,7 @@ function factsOfNamesakes({ contents }: SendingPeer, { wanted, options }: Arriva
 async function start(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys): Promise<StartedArrival> {
   const { mode, wanted, options } = offered;
   const same = mode === 'follow' ? undefined : peer.contents.get(formatInfoHash(wanted.infoHash));
-  if (same?.download) requireAsOffered(wanted.offered!, { name: same.name!, size: same.download.info.size });
+  if (same?.download) requireExpected(wanted.expected!, { name: same.name!, size: same.download.info.size });
   const { arrival, destination } = await decide(peer, offered, ask);
   const { action } = destination;
   if (action === 'cancel') {

@@ -94,17 +94,17 @@ export class DatagramRoute implements OfferRoute {
     const folders = [folder, join(folder, folderOfSender(from))];
     // Accepting in bulk chooses the sender's folder. The first version may have been accepted by itself, one level up.
     if (mode === 'keep-edits' && basename(folder) === folderOfSender(from)) folders.push(dirname(folder));
-    const wasAcceptedThere = ({ sha1, offered }: PeerContent): boolean => {
+    const wasAcceptedThere = ({ sha1, expected }: PeerContent): boolean => {
       if (chosen !== undefined || sha1 !== formatInfoHash(infoHash)) return false;
       // Without a key, the user chooses the folder of each offer. After a restart, it looks like any other download.
-      if (mode === 'plain') return key === null || offered !== undefined;
-      return key === null && offered !== undefined;
+      if (mode === 'plain') return key === null || expected !== undefined;
+      return key === null && expected !== undefined;
     };
     return {
       mode,
       isPrivate: false,
       from,
-      wanted: { infoHash, name, size, offered: offeredAs(offer), ...fixedName, ...sources },
+      wanted: { infoHash, name, size, expected: offeredAs(offer), ...fixedName, ...sources },
       options: { folder, version, publisher: version?.key },
       namedVersion: namedVersion(offer),
       sequence: version && mode !== 'follow' && mode !== 'plain' ? offer.sequence : undefined,

@@ -135,7 +135,7 @@ function unbegunTries({ contents }: SendingPeer, arrival: Arrival): PeerContent[
   const tries = arrival.continues?.flatMap((sha1) => contents.get(sha1) ?? []) ?? [];
   // A plain public offer may name no publisher, so only its name is known.
   const mayBeSenders = (each: PeerContent) =>
-    isSenders(arrival, each) || (!each.isPrivate && !publisherOf(each) && each.offered?.name === arrival.wanted.name);
+    isSenders(arrival, each) || (!each.isPrivate && !publisherOf(each) && each.expected?.name === arrival.wanted.name);
   return tries.filter((each) => !hasBegun(each) && mayBeSenders(each));
 }
 
@@ -271,7 +271,7 @@ function isInPlace(same: PeerContent, own: readonly PeerContent[], { mode, optio
  */
 function givesWay(same: PeerContent, own: readonly PeerContent[], folder: string): boolean {
   if (same.isPausedByHand) return false;
-  if (!hasBegun(same)) return same.offered !== undefined;
+  if (!hasBegun(same)) return same.expected !== undefined;
   return own.includes(same) && same.folder === folder && same.saveAs === undefined && !hasOwnName(same);
 }
 

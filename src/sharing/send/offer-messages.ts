@@ -2,7 +2,7 @@ import { encode } from '../../bittorrent/bencode.ts';
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { SENDER_BYTES } from '../../net/discovery/mdns-notice.ts';
 import { VERSION_BYTES } from '../../peer/base/versions/version.ts';
-import type { OfferedAs } from '../../peer/content/expected-torrent.ts';
+import type { ExpectedTorrent } from '../../peer/content/expected-torrent.ts';
 import { PROTOCOL } from '../base/protocol.ts';
 import type { Answer } from '../entries/entry-record.ts';
 import { HAND_OUT_ID_BYTES } from '../versions/signing/hand-outs.ts';
@@ -251,7 +251,7 @@ export function answerFields({ handOut, machine, isUnchanged }: Answer): Partial
   return { answerTo: Buffer.from(handOut, 'hex'), answerBy: Buffer.from(machine, 'hex'), isUnchanged };
 }
 
-export function offeredAs({ name, size }: Offer): OfferedAs {
+export function offeredAs({ name, size }: Offer): ExpectedTorrent {
   // The character that did not fit has at most four bytes.
   return { name, size, isCut: Buffer.byteLength(name) > field.MAX_TEXT_BYTES - 4 };
 }

@@ -519,7 +519,7 @@ export class ReceivedOffer {
 
   #isDisplaced({ entryId = '', key }: Accepted): boolean {
     const newest = this.#reception.peer.paths.entries.get(entryId)?.contents.at(-1);
-    return newest?.offered !== undefined && publisherOf(newest) !== key;
+    return newest?.expected !== undefined && publisherOf(newest) !== key;
   }
 }
 

@@ -82,7 +82,7 @@ export function requireNoRival(
     }
     if (other.sha1 === formatInfoHash(wanted.infoHash)) continue;
     // Of two new downloads, the one whose torrent comes first gets the name.
-    const isUndecided = other.offered !== undefined && (!hasBegun(other) || key === undefined);
+    const isUndecided = other.expected !== undefined && (!hasBegun(other) || key === undefined);
     const isRival = entry ? hasBegun(other) : isUndecided && (isExact(mode) || isUpdate);
     const isArriving = other.state !== 'seeding' && other.state !== 'paused' && !other.stall;
     if (isRival && isArriving)

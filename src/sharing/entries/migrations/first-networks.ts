@@ -16,7 +16,7 @@ export function giveFirstNetworks(entries: readonly Entry[], { discovery, record
 }
 
 /** What a Swarmkeeper peer shares has a signed version, and usually no trackers. A download by name has `saveAs`. */
-function isFromTorrent({ download, hasTorrent, saveAs, offered, version, tiers, sent }: PeerContent): boolean {
-  if (!hasTorrent) return saveAs === undefined && offered === undefined;
+function isFromTorrent({ download, hasTorrent, saveAs, expected, version, tiers, sent }: PeerContent): boolean {
+  if (!hasTorrent) return saveAs === undefined && expected === undefined;
   return download?.isShared === false && !sent && (version === undefined || tiers.length > 0);
 }

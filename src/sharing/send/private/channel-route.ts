@@ -139,7 +139,7 @@ export class ChannelRoute implements OfferRoute {
       mode,
       isPrivate: true,
       from,
-      wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
+      wanted: { infoHash, name, size, expected: offeredAs(offer), trackers: [], peers: [] },
       options: { folder, version },
       sequence: this.#terms.hasSigned({ version }) ? offer.sequence : undefined,
       continues: offer.continues?.map((each) => formatInfoHash(each)),

@@ -21,7 +21,7 @@ const UPLOAD_RATE = 60_000_000;
 const LONGEST_LIFE_MS = 1_500;
 
 interface Life {
-  /** Pieces that it had at the start, after hashing doubtful ones; undefined if it was killed before that. */
+  /** Pieces that it had at the start, after hashing unverified ones; undefined if it was killed before that. */
   had: Set<number> | undefined;
   /** Pieces that it has verified since. */
   readonly got: Set<number>;

@@ -8,7 +8,6 @@ import {
   type ConnectedPeerView,
   type ContentChanges,
   type ContentSnapshot,
-  PUSH_MS,
   MAX_SAMPLES,
   type PeerChanges,
   type PeerContentView,
@@ -16,6 +15,7 @@ import {
   type PeerStatus,
   PIECE_ACTIVE,
   PIECE_HERE,
+  PUSH_MS,
 } from '../../src/api/peer/peer-schemas.ts';
 import { changedRuns } from '../../src/api/peer/piece-map.ts';
 import { programVersion } from '../../src/runtime/program-version.ts';

@@ -4,7 +4,7 @@ import { Emitter } from '../../runtime/emitter.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import type { EventStream } from './event-stream.ts';
 import { type PeerEventSources, PeerEvents } from './peer-events.ts';
-import { PUSH_MS, type PeerStatus } from './peer-schemas.ts';
+import { type PeerStatus, PUSH_MS } from './peer-schemas.ts';
 
 /** A client that records events, and reads them only when the test says so. */
 class Listener {

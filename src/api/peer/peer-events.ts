@@ -9,7 +9,7 @@ import type { LocalPeer, StatusWatch } from '../../sharing/items/local-peer.ts';
 import type { Shares } from '../../sharing/items/service/shares.ts';
 import type { TransferHistory } from '../../sharing/items/service/transfer-history.ts';
 import type { EventStream } from './event-stream.ts';
-import { PUSH_MS, type OfferView, type PeerStatus } from './peer-schemas.ts';
+import { type OfferView, type PeerStatus, PUSH_MS } from './peer-schemas.ts';
 
 /** The state that was last sent, as JSON. */
 interface Told {

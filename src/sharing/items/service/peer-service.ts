@@ -298,8 +298,7 @@ export class PeerService {
   /** Calls `poll` again and again until the service is closed, also after a failure. */
   #repeat(poll: () => Promise<unknown>): void {
     this.#scope.spawn(async (signal) => {
-      while (!signal.aborted)
-        await Promise.allSettled([untilAborted(poll(), signal), this.#scope.sleep(POLL_MS)]);
+      while (!signal.aborted) await Promise.allSettled([untilAborted(poll(), signal), this.#scope.sleep(POLL_MS)]);
     });
   }
 }

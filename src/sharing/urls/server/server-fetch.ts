@@ -6,7 +6,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { formatBytes } from '../../../runtime/text/format-bytes.ts';
 import { cannotFetch, UrlError } from '../url-error.ts';
 import { BestSoFar } from './best-so-far.ts';
-import { type CheckedPart, checkPart, diagnose, type Diagnosis } from './check-part.ts';
+import { type CheckedPart, checkPart, type Diagnosis, diagnose } from './check-part.ts';
 import { isDecodedByServer } from './encodings.ts';
 import {
   mayBeMessage,

@@ -12,7 +12,7 @@ import type { SourceProblem } from '../entries/version-source.ts';
  * ones too, so we watch each folder ourselves.
  */
 const WATCHES_TREES = process.platform === 'darwin' || process.platform === 'win32';
-/** How many folders get a `stat` at once, before other work may run. */
+/** How many folders get a `stat` in one batch, before other work may run. */
 const BATCH = 128;
 /** A folder that is gone or closed by now needs no watch: its parent reports that. */
 const HARMLESS = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM']);

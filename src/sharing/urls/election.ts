@@ -26,7 +26,7 @@ export const MOST_AWAITED_COPIES = 3;
 export const MOST_FAILED_COPIES = 3;
 /** The budgets count this size if the server states no length. */
 export const MOST_UNSTATED_BYTES = 4 * 2 ** 30;
-/** Once the server has refused this many neighbours, all others ask it immediately, and not one after the other. */
+/** Once the server has refused this many neighbours, all others ask it at the same time, and not one after the other. */
 const MOST_REFUSALS = 2;
 /** A fetcher with this share of the file finishes, even if a neighbour turns up with all of it. */
 const NEARLY_DONE = 0.75;

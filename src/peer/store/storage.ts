@@ -6,12 +6,12 @@ import { Stage, type StageOptions } from '../../sharing/update/stage/stage.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
 import type { Place } from '../disk/place.ts';
-import type { ContentCalls } from './content-calls.ts';
+import type { ContentCalls } from './content-storage.ts';
 import type { ChunkPage, Content } from './database.ts';
 import type { EarlierQuery } from './earlier-blob.ts';
 import type { StoredVersion } from './earlier-version.ts';
 import type { EntryCalls } from './entry-table.ts';
-import { PlacedContents, type StorageListener } from './placed-contents.ts';
+import { PlacedContents, type StorageListener } from './placed-content.ts';
 import { lease, poolOf, withLease } from './pool/thread-pool.ts';
 import type { FileConditions, FileSurvey, PlannedRemoval, Removal, UserModified } from './storage-messages.ts';
 import {
@@ -27,7 +27,7 @@ import {
 } from './storage-messages.ts';
 import type { LiveRecord, PlacedRecord } from './versions/records.ts';
 
-export { CHANGES, LARGE_CONTENT_BYTES, type StorageListener } from './placed-contents.ts';
+export { CHANGES, LARGE_CONTENT_BYTES, type StorageListener } from './placed-content.ts';
 
 /**
  * The network thread's access to the chunks of all contents, on disk and in the database. One thread writes and syncs,

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'nod
 import { type TestContext, test } from 'node:test';
 import { hasBatchedCalls } from '../../net/platform.ts';
 import { HurriedClock } from '../../peer/discovery/testing/hurried-clock.ts';
-import { PlacedContents } from '../../peer/store/placed-contents.ts';
+import { PlacedContents } from '../../peer/store/placed-content.ts';
 import { CachedFiles } from '../../peer/store/reading/cached-files.ts';
 import { Reading } from '../../peer/store/reading/reading.ts';
 import { Download } from '../../peer/swarm/download.ts';

@@ -7,7 +7,7 @@ import { ContentList } from '../../peer/content/content-list.ts';
 import { DownloadManager } from '../../peer/content/download-manager.ts';
 import { PeerContent } from '../../peer/content/peer-content.ts';
 import { Discovery } from '../../peer/discovery/discovery.ts';
-import { PlacedContents } from '../../peer/store/placed-contents.ts';
+import { PlacedContents } from '../../peer/store/placed-content.ts';
 import { Storage } from '../../peer/store/storage.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { PlacedEntry } from '../entries/entry.ts';

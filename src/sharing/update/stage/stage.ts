@@ -3,7 +3,7 @@ import { unwantedFiles } from '../../../peer/base/file-choice.ts';
 import { type Place, pathOfPlace } from '../../../peer/disk/place.ts';
 import { passInfo } from '../../../peer/store/content-info.ts';
 import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
-import type { PlacedContents } from '../../../peer/store/placed-contents.ts';
+import type { PlacedContents } from '../../../peer/store/placed-content.ts';
 import type { Lease } from '../../../peer/store/pool/thread-pool.ts';
 import {
   type ClaimedFiles,

@@ -1,6 +1,6 @@
 import type { Bitfield } from '../../../peer/base/bitfield.ts';
 import { sentBytes } from '../../../peer/base/zeros.ts';
-import type { ContentCalls } from '../../../peer/store/content-calls.ts';
+import type { ContentCalls } from '../../../peer/store/content-storage.ts';
 import type {
   ArrivedPiece,
   ClaimChoices,

@@ -13,7 +13,7 @@ import type { FileRange } from '../base/transport/peer-transport.ts';
 import type { Place } from '../disk/place.ts';
 import { stateIn } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import type { ContentCalls } from './content-calls.ts';
+import type { ContentCalls } from './content-storage.ts';
 import { infoSavedAs, passInfo } from './content-info.ts';
 import { IdleFiles } from './idle-files.ts';
 import { readMetainfo } from './local-metainfo.ts';

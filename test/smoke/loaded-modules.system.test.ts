@@ -123,7 +123,7 @@ test('a peer has one more thread, loads its routes for the first request, and th
   assertNone(idle, SERVER_OR_SCHEMAS, RARE_LIBRARIES, /\/link-server\.ts$/, /\/background-peer\.ts$/);
   assertNone(idle, FOR_CONTENTS, /\/node_modules\/socks\//);
   assert.ok(idle.length <= MOST_OF_IDLE_PEER, `an idle peer loads ${idle.length} files:\n${idle.join('\n')}`);
-  const threads = idle.flatMap((file) => /\/(writing|reading|pool)-thread\.ts$/.exec(file)?.[1] ?? []);
+  const threads = idle.flatMap((file) => /\/(writing|reading|pool[\w-]*)-thread\.ts$/.exec(file)?.[1] ?? []);
   assert.deepEqual(threads, ['writing']);
   assertNone(await filesAfter('/api/v1/identity', '/api/v1/contents'), RARE_LIBRARIES, /\/src\/api\/tracker\//);
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PlacedContent } from '../../peer/store/placed-content.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 
@@ -47,14 +48,13 @@ test('a page gets its answers while the download moves to another folder', async
   const answered = paths.map((path) => `${path}: 200`);
   assert.deepEqual(await Promise.all(askAll()), answered);
 
-  const { storage } = peer.peer.manager;
-  const open = storage.open.bind(storage);
+  const { open } = PlacedContent.prototype;
   let duringMove = [];
-  t.mock.method(storage, 'open', async (...args) => {
+  t.mock.method(PlacedContent.prototype, 'open', async function (...args) {
     duringMove = askAll();
     // The files open only after a later request has been answered.
     await peer.ask('GET', '/peer');
-    return await open(...args);
+    return await open.apply(this, args);
   });
   await peer.control.resume(id, { folder: peer.path('downloads/school') });
   assert.deepEqual(await Promise.all(duringMove), answered);

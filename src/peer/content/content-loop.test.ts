@@ -38,8 +38,9 @@ async function complete(t: TestContext) {
   const overlaps: string[] = [];
   const hooks = new Map<string, () => void>();
   for (const step of [...STEPS, 'choose', 'remove']) {
-    const call = manager.storage[step].bind(manager.storage);
-    t.mock.method(manager.storage, step, async (...values) => {
+    const owner = step === 'remove' ? manager.storage : manager.storage.of(download.sha1);
+    const call = owner[step].bind(owner);
+    t.mock.method(owner, step, async (...values) => {
       if (underWay.some((other) => other !== 'check' || step !== 'check')) overlaps.push(`${step} during ${underWay}`);
       underWay.push(step);
       try {
@@ -101,7 +102,9 @@ describe('The loop of a content', () => {
     hooks.set('finish', () => assert.fail('unwritable'));
     await content.recheck();
     assert.deepEqual([content.reason, download.have.isFull], ['unwritable', true]);
-    const writes = () => manager.storage.claim.mock.callCount() + manager.storage.finish.mock.callCount();
+    const writes = () =>
+      manager.storage.of(content.sha1).claim.mock.callCount() +
+      manager.storage.of(content.sha1).finish.mock.callCount();
     const before = writes();
 
     content.setReplaced(true);
@@ -118,9 +121,9 @@ describe('The loop of a content', () => {
     const { manager, content, hooks } = await complete(t);
     hooks.set('check', () => assert.fail('unreadable'));
     await assert.rejects(content.recheck(), /unreadable/);
-    const before = manager.storage.check.mock.callCount();
+    const before = manager.storage.of(content.sha1).check.mock.callCount();
     await content.resume();
-    assert.deepEqual([content.state, manager.storage.check.mock.callCount() - before], ['seeding', 1]);
+    assert.deepEqual([content.state, manager.storage.of(content.sha1).check.mock.callCount() - before], ['seeding', 1]);
   });
 
   it('continues with its former choice of files if a new one cannot be saved', async (t) => {

@@ -284,7 +284,7 @@ export class DownloadManager implements ContentHost {
       content,
       transfer: {
         earlier:
-          opened.have.isFull && !opened.isStaged
+          opened.have.isFull && !opened.isExternal
             ? undefined
             : this.#earlierVersions(content, options.replaces, opened.earlier),
         webSeeds,
@@ -390,10 +390,12 @@ export class DownloadManager implements ContentHost {
     const isSequential = choices?.sequential;
     const wanted = { sha1, folder, metainfo, manifest, saveAs, follows, copies, hashed, purpose, isSequential };
     const version = versions.known.pinnedKey === undefined ? undefined : versions.known.stored;
-    const opened = await this.storage.open({ ...wanted, version, replaces: options.replaces }, info.pieceCount);
+    const opened = await this.storage
+      .of(sha1)
+      .open({ ...wanted, version, replaces: options.replaces }, info.pieceCount);
     if (!choices?.wants) return opened;
     const unwanted = unwantedFiles(info, choices.wants);
-    await this.storage.choose(sha1, unwanted);
+    await this.storage.of(sha1).choose(unwanted);
     return { ...opened, unwanted };
   }
 
@@ -416,8 +418,8 @@ export class DownloadManager implements ContentHost {
     const sha1s = replaces ? [replaces] : namesakes;
     if (sha1s.length === 0) return undefined;
     const load = (each: string) => this.storage.storedVersion(each);
-    const staged = this.storage.staged(sha1);
-    return new EarlierVersions({ scope, sha1s, isSuccessor: replaces !== undefined, load, staged });
+    const external = this.storage.external(sha1);
+    return new EarlierVersions({ scope, sha1s, isSuccessor: replaces !== undefined, load, external });
   }
 
   /** @param claimedName what a peer calls the content, which counts only if we know no name */

@@ -56,7 +56,7 @@ export interface ContentHost {
   readonly scope: Scope;
   readonly peerId: Uint8Array;
   readonly address: PeerEndpoint | undefined;
-  readonly storage: Pick<Storage, 'saveVersion' | 'staged'>;
+  readonly storage: Pick<Storage, 'saveVersion' | 'external'>;
   /** Opens the files of a content. @returns undefined if it has closed meanwhile @throws {StoreError} */
   openDownload(content: PeerContent, options: AddOptions): Promise<Download | undefined>;
   /** Returns a search for its metadata (BEP 9), which is not started. */
@@ -210,7 +210,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
 
   /** Whether an update is putting its files in place. */
   get isSwitching(): boolean {
-    return this.#manager.storage.staged(this.sha1)?.isSwitching ?? false;
+    return this.#manager.storage.external(this.sha1)?.isSwitching ?? false;
   }
 
   /** Whether the user has yet to look at its files and decide. */

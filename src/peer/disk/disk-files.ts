@@ -36,12 +36,12 @@ import {
   type WrittenFile,
 } from './file-layer.ts';
 import { hasOnlyFiles } from './has-only-files.ts';
-import { type PunchHole, writeParts } from './holes.ts';
 import { openNew, type Preallocate, SAFE_FLAGS, setLength, writeNew } from './new-file.ts';
 import { requireClosed } from './open-files.ts';
 import { RealFolders } from './real-folders.ts';
 import { type RenameCall, renameIfFree } from './rename-file.ts';
 import { orNothing } from './system-errors.ts';
+import { type WriteCalls, writeBytes } from './write-bytes.ts';
 
 /** Files kept open at the same time. The least recently used one is closed first. */
 export const MAX_OPEN_FILES = 128;
@@ -65,24 +65,17 @@ export interface DiskFilesOptions {
 }
 
 /** System calls that Node does not offer (linux-file-calls.ts). */
-export interface FileCalls {
+export interface FileCalls extends WriteCalls {
   /** Syncs the whole file system of a descriptor, which covers many files in one call. Returns false if it cannot. */
   readonly syncFileSystem?: (fd: number, folder: string) => boolean;
   readonly syncFileSystemInBackground?: (fd: number, folder: string) => Promise<boolean>;
   readonly preallocate?: Preallocate;
-  readonly punchHole?: PunchHole;
   readonly renameNoReplace?: RenameCall;
-  /** Starts writing cached data of a file to the disk, without waiting. */
-  readonly startWriting?: (fd: number, offset: number, bytes: number) => void;
-  /** Writes to an open file past the page cache. Returns false if the bytes must be written in the usual way. */
-  readonly writeDirectly?: (fd: number, offset: number, bytes: Uint8Array) => boolean;
   /** Reads from an open file without waiting for the disk, or throws. Returns the number of bytes. */
   readonly read?: (fd: number, into: Uint8Array, offset: number) => number;
 }
 
 const PLAIN_FILE: NewFile = { mode: 0o666 };
-/** Shorter writes are left to the system, which combines them until the next sync. */
-const START_WRITING_FROM_BYTES = 256 * 1024;
 
 /**
  * From this many files on, sync the whole file system in one call. This measured 20 times as fast for 1,000 files of
@@ -316,12 +309,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locateToChange(path);
     this.#guard(file.fullPath, () => {
       const fd = this.#descriptor(file, 'write', identity);
-      const { writeDirectly, punchHole, startWriting } = this.#calls;
-      let start = offset;
-      let done = 0;
-      while (done < parts.length && writeDirectly?.(fd, start, parts[done])) start += parts[done++].length;
-      const bytes = writeParts(fd, start, parts.slice(done), punchHole);
-      if (bytes >= START_WRITING_FROM_BYTES) startWriting?.(fd, start, bytes);
+      writeBytes(fd, offset, parts, this.#calls);
     });
   }
 

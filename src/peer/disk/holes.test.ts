@@ -71,7 +71,7 @@ describe('Runs of zeros', () => {
     const copy = new TestCopy(t, { image: bytes });
     await copy.begin();
     const { parts } = testManifest({ image: Buffer.alloc(bytes.length) });
-    await copy.storage.saveManifest(copy.sha1, encodeManifest(copy.tree.info, parts));
+    await copy.storage.of(copy.sha1).saveManifest(encodeManifest(copy.tree.info, parts));
     await copy.complete();
     assert.ok(readFileSync(copy.path('image')).equals(bytes));
   });

@@ -1,14 +1,13 @@
-import { readSync, writeSync, writevSync } from 'node:fs';
 import { areKnownZeros } from '../base/zeros.ts';
 import type { ByteRange } from './file-layer.ts';
 
 // Runs of zeros become holes, which take no disk space. The bytes themselves say where they are, so this needs no manifest.
 
 /** File systems give out space in blocks of this size, or of a multiple. */
-const BLOCK_BYTES = 4096;
+export const BLOCK_BYTES = 4096;
 /** Shorter runs are written, because many small holes make a file slow to read. */
 export const MIN_HOLE_BYTES = 16 * 1024;
-const ZEROS = Buffer.alloc(64 * 1024);
+export const ZEROS = Buffer.alloc(64 * 1024);
 
 /** Frees the space of a range of an open file, which then reads as zeros. Returns false if the file system cannot do that. */
 export type PunchHole = (fd: number, offset: number, bytes: number) => boolean;
@@ -58,65 +57,6 @@ export function betweenHoles(holes: readonly ByteRange[], length: number): ByteR
     start = hole.end;
   }
   return ranges;
-}
-
-/** Writes within the length of a file that is open for reading and writing. @throws the system's error */
-export function writeWithHoles(fd: number, offset: number, bytes: Uint8Array, punch: PunchHole | undefined): void {
-  const holes = findHoles(bytes, offset);
-  for (const { start, end } of betweenHoles(holes, bytes.length)) {
-    writeAll(fd, bytes.subarray(start, end), offset + start);
-  }
-  for (const { start, end } of holes) makeHole(fd, offset + start, offset + end, punch);
-}
-
-/** The same for consecutive parts, which take one system call if they have no holes. @returns their total length */
-export function writeParts(
-  fd: number,
-  offset: number,
-  parts: readonly Uint8Array[],
-  punch: PunchHole | undefined,
-): number {
-  let end = offset;
-  let isOneCall = parts.length > 1;
-  for (const part of parts) {
-    isOneCall &&= !mayHaveHoles(part, end);
-    end += part.length;
-  }
-  // A call that fails halfway reports no error, so the parts are then written again.
-  if (isOneCall && writevSync(fd, parts, offset) === end - offset) return end - offset;
-  let at = offset;
-  for (const part of parts) {
-    writeWithHoles(fd, at, part, punch);
-    at += part.length;
-  }
-  return end - offset;
-}
-
-/** @throws the system's error */
-export function writeAll(fd: number, bytes: Uint8Array, offset: number): void {
-  for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at, bytes.length - at, offset + at);
-}
-
-function makeHole(fd: number, start: number, end: number, punch: PunchHole | undefined): void {
-  // In a folder, chunks end in the middle of blocks. A block is freed only if one call covers all of it.
-  const [first, last] = [start - (start % BLOCK_BYTES), Math.ceil(end / BLOCK_BYTES) * BLOCK_BYTES];
-  const from = hasZeros(fd, first, start) ? first : start;
-  const to = hasZeros(fd, end, last) ? last : end;
-  if (punch?.(fd, from, to - from)) return;
-  for (let at = start; at < end; at += ZEROS.length) {
-    const stop = Math.min(end, at + ZEROS.length);
-    if (!hasZeros(fd, at, stop)) writeAll(fd, ZEROS.subarray(0, stop - at), at);
-  }
-}
-
-/** Bytes beyond the end of the file count as zeros. */
-function hasZeros(fd: number, start: number, end: number): boolean {
-  const bytes = Buffer.allocUnsafe(end - start);
-  for (let at = start, count = 1; at < end && count > 0; at += count) {
-    count = readSync(fd, bytes, 0, end - at, at);
-    if (!areZeros(bytes.subarray(0, count))) return false;
-  }
-  return true;
 }
 
 export function areZeros(bytes: Uint8Array): boolean {

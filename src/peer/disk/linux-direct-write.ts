@@ -2,8 +2,9 @@ import { constants } from 'node:fs';
 import koffi from 'koffi';
 import { nativeCall } from '../../net/linux/native-calls.ts';
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
-import { mayHaveHoles, writeAll } from './holes.ts';
+import { mayHaveHoles } from './holes.ts';
 import { fcntl } from './linux-file-calls.ts';
+import { writeAll } from './write-bytes.ts';
 
 // Writes that bypass the page cache (O_DIRECT). They take a fraction of the CPU time, and do not push the user's
 // other files out of memory. They still need a sync. Load this with `loadNative`.

@@ -3,7 +3,8 @@ import { fileTime } from '../../runtime/files/file-time.ts';
 import { missingAttributes, unlessRefused } from './disk-attributes.ts';
 import { identityOf, stateOf } from './file-identity.ts';
 import type { ByteRange, FileAttributes, WrittenFile } from './file-layer.ts';
-import { betweenHoles, writeAll } from './holes.ts';
+import { betweenHoles } from './holes.ts';
+import { writeAll } from './write-bytes.ts';
 
 // Creates files on a real disk. All functions throw the system's errors.
 

@@ -164,7 +164,7 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
     await copy.giveManifest(testManifest(former, { pieceLength: PIECE }).manifest);
     await copy.complete();
     await copy.giveManifest();
-    assert.deepEqual(await copy.storage.finish(copy.sha1, true), []);
+    assert.deepEqual(await copy.storage.of(copy.sha1).finish(true), []);
     assertExact(copy);
     assert.ok(!readdirSync(copy.path()).includes('z'));
   });

@@ -27,7 +27,10 @@ async function secondVersion(t: TestContext, meanwhile: string) {
     const { metainfo, folder, states } = await makeTorrent(top, { pieceLength: PIECE, scope });
     const content = { sha1: formatInfoHash(readMetainfo(metainfo).info.infoHash), folder, metainfo };
     beforeOpening();
-    return { content, ...(await storage.open({ ...content, purpose: 'share', hashed: { states }, replaces }, 3)) };
+    return {
+      content,
+      ...(await storage.of(content.sha1).open({ ...content, purpose: 'share', hashed: { states }, replaces }, 3)),
+    };
   };
   mkdirSync(top);
   for (const name of ['a', 'b', 'c']) save(name);
@@ -48,17 +51,17 @@ describe('The next version of a shared folder', () => {
     save('a');
     const { content } = await share(first.content.sha1);
     await storage.closeContent(content.sha1);
-    assert.ok((await storage.open(content, 3)).have.isFull);
+    assert.ok((await storage.of(content.sha1).open(content, 3)).have.isFull);
   });
 
   it('does not look at the others, and still sends no edit of them, not even after a restart', async (t) => {
     const { storage, content, have } = await secondVersion(t, 'b');
     assert.ok(have.isFull);
     const into = new Uint8Array(new SharedArrayBuffer(PIECE));
-    await storage.read(content.sha1, 2 * PIECE, into);
-    assert.equal(storage.readCached(content.sha1, PIECE, into), false);
-    await assert.rejects(storage.read(content.sha1, PIECE, into), { code: 'CHANGED' });
+    await storage.of(content.sha1).read(2 * PIECE, into);
+    assert.equal(storage.of(content.sha1).readCached(PIECE, into), false);
+    await assert.rejects(storage.of(content.sha1).read(PIECE, into), { code: 'CHANGED' });
     await storage.closeContent(content.sha1);
-    assert.deepEqual([...(await storage.open(content, 3)).doubtful], [1]);
+    assert.deepEqual([...(await storage.of(content.sha1).open(content, 3)).doubtful], [1]);
   });
 });

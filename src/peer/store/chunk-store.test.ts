@@ -13,6 +13,7 @@ import { PeerDatabase } from './database.ts';
 import { hashOfPiece } from './piece-hash.ts';
 import { PowerCutError, PowerCutFiles } from './testing/storage-faults.ts';
 import { type TestContent, testContent } from './testing/test-content.ts';
+import { writePiece, writePieces } from './testing/write-pieces.ts';
 
 const PIECE = 1024;
 const single = (size = 5 * PIECE + 7) => testContent([{ path: [], length: size }], { pieceLength: PIECE });
@@ -48,7 +49,7 @@ const checkAll = (store: ChunkStore, { content }: Pick<Setting, 'content'>) =>
     return store.checked(piece, isRight);
   });
 const putAll = (store: ChunkStore, { content }: Setting) => {
-  for (let piece = 0; piece < content.info.pieceCount; piece++) store.put(piece, content.piece(piece));
+  for (let piece = 0; piece < content.info.pieceCount; piece++) writePiece(store, piece, content.piece(piece));
 };
 const chunksOf = (content: TestContent, pieces: number[]) => new Map(pieces.map((at) => [at, content.piece(at)]));
 const rows = ({ database, content }: Setting) => database.chunks(content.sha1).map((offset) => offset / PIECE);
@@ -84,7 +85,7 @@ describe('The chunk store', () => {
     const { content, files, open } = setting(t, testContent(lengths, { pieceLength: PIECE }));
     const { mock } = t.mock.method(files, 'write');
     const store = open();
-    store.putAll(chunksOf(content, [8, 7, 6, 5, 4, 3, 1, 0]));
+    writePieces(store, chunksOf(content, [8, 7, 6, 5, 4, 3, 1, 0]));
     const writes = mock.calls.map(({ arguments: [, offset, parts] }) => `${parts.length} at ${offset / PIECE}`);
     assert.deepEqual(writes, ['2 at 0', '1 at 3', '1 at 4', '1 at 0', '4 at 0.5']);
     assert.deepEqual([...store.have], [0, 1, 3, 4, 5, 6, 7, 8]);
@@ -94,14 +95,14 @@ describe('The chunk store', () => {
   it("lets no chunk of a run replace the user's bytes", (t) => {
     const { content, files, open } = setting(t);
     const store = open();
-    store.put(0, content.piece(0));
+    writePiece(store, 0, content.piece(0));
     const path = store.names.path(0);
     const edited = files
       .content(path)
       .slice()
       .fill(1, 3 * PIECE, 3 * PIECE + 10);
     files.place(path, edited);
-    assert.throws(() => store.putAll(chunksOf(content, [1, 2, 3])), isInTheWay);
+    assert.throws(() => writePieces(store, chunksOf(content, [1, 2, 3])), isInTheWay);
     assert.deepEqual(files.content(path), edited);
   });
 
@@ -122,14 +123,14 @@ describe('The chunk store', () => {
   it('writes rows at the end of a group, after syncing its files', (t) => {
     const place = setting(t);
     const store = place.open();
-    store.put(0, place.content.piece(0));
+    writePiece(store, 0, place.content.piece(0));
     assert.deepEqual([rows(place), place.files.syncs, store.groupBytes], [[], 0, PIECE]);
-    store.put(3, place.content.piece(3));
+    writePiece(store, 3, place.content.piece(3));
     assert.deepEqual([rows(place), place.files.syncs, store.groupBytes], [[0, 3], 1, 0]);
-    store.put(1, place.content.piece(1));
+    writePiece(store, 1, place.content.piece(1));
     store.flush();
     assert.deepEqual(rows(place), [0, 1, 3]);
-    store.put(1, place.content.piece(1));
+    writePiece(store, 1, place.content.piece(1));
     assert.equal(store.groupBytes, 0, 'a second check changes nothing');
   });
 
@@ -164,7 +165,7 @@ describe('The chunk store', () => {
     const store = place.open();
     assert.deepEqual(checkAll(store, place), [5]);
     assert.deepEqual(rows(place), [0, 1, 2, 3, 5]);
-    store.put(4, place.content.piece(4));
+    writePiece(store, 4, place.content.piece(4));
     assert.ok(store.have.isFull);
   });
 
@@ -238,11 +239,11 @@ describe('The chunk store', () => {
     it(`knows after a ${stop} that the user edited a file while it was downloaded`, (t) => {
       const place = setting(t);
       const first = place.open();
-      for (const piece of [0, 1, 2]) first.put(piece, place.content.piece(piece));
+      for (const piece of [0, 1, 2]) writePiece(first, piece, place.content.piece(piece));
       const edited = place.files.content(first.names.path(0))!.slice();
       edited[3] ^= 1;
       place.files.place(first.names.path(0), edited);
-      for (const piece of [3, 4]) first.put(piece, place.content.piece(piece));
+      for (const piece of [3, 4]) writePiece(first, piece, place.content.piece(piece));
       if (stop === 'clean stop') first.close();
       const second = place.open();
       checkAll(second, place);
@@ -255,7 +256,7 @@ describe('The chunk store', () => {
       const first = place.open();
       const part = first.names.partPath(0);
       const touch = () => place.files.place(part, place.files.content(part)!);
-      first.put(0, place.content.piece(0));
+      writePiece(first, 0, place.content.piece(0));
       first.close();
       for (const piece of [1, 2, 3]) {
         touch();
@@ -263,7 +264,7 @@ describe('The chunk store', () => {
         checkAll(store, place);
         store.claim();
         touch();
-        store.put(piece, place.content.piece(piece));
+        writePiece(store, piece, place.content.piece(piece));
         if (stop === 'clean stop') store.close();
       }
       const last = place.open();
@@ -278,11 +279,11 @@ describe('The chunk store', () => {
   it('resumes a download if only the times of its file were changed before a kill, and the check was interrupted', (t) => {
     const place = setting(t);
     const killed = place.open();
-    killed.put(0, place.content.piece(0));
+    writePiece(killed, 0, place.content.piece(0));
     place.files.place(killed.names.path(0), place.files.content(killed.names.path(0))!);
-    killed.put(1, place.content.piece(1));
+    writePiece(killed, 1, place.content.piece(1));
     // This chunk has no row yet.
-    killed.put(2, place.content.piece(2));
+    writePiece(killed, 2, place.content.piece(2));
     place.open().close();
     const last = place.open();
     checkAll(last, place);
@@ -320,12 +321,12 @@ describe('The chunk store', () => {
     );
     const place = setting(t, content);
     const store = place.open();
-    for (const piece of [0, 2, 3]) store.put(piece, content.piece(piece));
+    for (const piece of [0, 2, 3]) writePiece(store, piece, content.piece(piece));
     const edited = place.files.content(store.names.path(0))!.slice();
     edited[0] ^= 1;
     place.files.place(store.names.path(0), edited);
     // This store writes to the file again, so its new time alone would prove nothing.
-    store.put(1, content.piece(1));
+    writePiece(store, 1, content.piece(1));
     store.flush();
     // The process is killed here. The chunk is still doubtful, in addition to the last group.
     assert.deepEqual([...place.open().doubtful], [0, 1, 3]);
@@ -333,7 +334,7 @@ describe('The chunk store', () => {
     assert.deepEqual(checkAll(store, place), []);
     assert.throws(() => store.claim(), isInTheWay);
     store.claim(true);
-    for (const piece of [0, 1]) store.put(piece, content.piece(piece));
+    for (const piece of [0, 1]) writePiece(store, piece, content.piece(piece));
     store.flush();
     assert.deepEqual(store.doubtChanged(), []);
     store.close();
@@ -413,7 +414,7 @@ describe('The chunk store', () => {
     const place = setting(t);
     place.files.place(['content'], new Uint8Array(place.content.info.size + 1));
     const store = place.open();
-    assert.throws(() => store.put(0, place.content.piece(0)), isInTheWay);
+    assert.throws(() => writePiece(store, 0, place.content.piece(0)), isInTheWay);
     assert.equal(store.have.count, 0);
     assert.equal(place.files.content(['content'])?.length, place.content.info.size + 1);
   });
@@ -424,7 +425,7 @@ describe('The chunk store', () => {
     store.claim();
     const mine = place.content.bytes.slice(0, 2 * PIECE);
     place.files.place(['content'], mine);
-    assert.throws(() => store.put(1, place.content.piece(1)), isInTheWay);
+    assert.throws(() => writePiece(store, 1, place.content.piece(1)), isInTheWay);
     assert.deepEqual(place.files.content(['content']), mine);
     assert.equal(store.have.has(1), false);
   });
@@ -435,12 +436,12 @@ describe('The chunk store', () => {
     for (const method of ['resize', 'write'] as const) {
       place.files.failNext = { method, code: 'DISK_FULL' };
       assert.throws(
-        () => store.put(0, place.content.piece(0)),
+        () => writePiece(store, 0, place.content.piece(0)),
         (error) => error instanceof FileError && error.code === 'DISK_FULL',
       );
       assert.equal(store.have.has(0), false);
     }
-    store.put(0, place.content.piece(0));
+    writePiece(store, 0, place.content.piece(0));
     store.flush();
     assert.deepEqual(rows(place), [0]);
   });
@@ -448,10 +449,10 @@ describe('The chunk store', () => {
   it('does not count a group whose sync failed, even if it can be read', (t) => {
     const place = setting(t);
     const store = place.open();
-    store.put(0, place.content.piece(0));
+    writePiece(store, 0, place.content.piece(0));
     place.files.failNext = { method: 'sync', code: 'FILE_FAILED' };
     assert.throws(
-      () => store.put(1, place.content.piece(1)),
+      () => writePiece(store, 1, place.content.piece(1)),
       (error) => error instanceof LostChunksError && error.pieces.join() === '0,1',
     );
     assert.deepEqual([rows(place), [...store.have]], [[], []]);
@@ -463,7 +464,7 @@ describe('The chunk store', () => {
   it('does not count chunks of a file that was deleted while it was being written', (t) => {
     const place = setting(t);
     const store = place.open(100 * PIECE);
-    store.put(0, place.content.piece(0));
+    writePiece(store, 0, place.content.piece(0));
     const { sync } = PowerCutFiles.prototype;
     // Syncing a deleted file still succeeds while it is open.
     place.files.sync = (paths) => {
@@ -482,7 +483,7 @@ describe('The chunk store', () => {
     // The process is killed, and the doubtful chunk is downloaded again instead of hashed.
     const again = place.open();
     place.files.cutAfter(0);
-    assert.throws(() => again.put(5, place.content.piece(5)), PowerCutError);
+    assert.throws(() => writePiece(again, 5, place.content.piece(5)), PowerCutError);
     assert.deepEqual(rows(place), [0, 1, 2, 3, 4]);
     // The file is truncated by another program, found by a re-check, and extended again.
     place.files.cutAfter(Number.POSITIVE_INFINITY);
@@ -551,8 +552,8 @@ describe('The chunk store', () => {
             for (const { what, piece } of acts) {
               const at = piece % info.pieceCount;
               const run = [at + 2, at, at + 1].map((each) => each % info.pieceCount);
-              if (what === 'put') store.put(at, content.piece(at));
-              else if (what === 'run') store.putAll(chunksOf(content, run));
+              if (what === 'put') writePiece(store, at, content.piece(at));
+              else if (what === 'run') writePieces(store, chunksOf(content, run));
               else if (what === 'flush') store.flush();
               else if (what === 'recheck') store.doubtAll();
               else if (what === 'damage') {
@@ -599,7 +600,7 @@ describe('The chunk store', () => {
         }
         const last = open();
         for (let piece = 0; piece < info.pieceCount; piece++) {
-          last.put(piece, content.piece(piece));
+          writePiece(last, piece, content.piece(piece));
         }
         last.flush();
         last.finish();

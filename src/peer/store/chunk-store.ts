@@ -10,7 +10,6 @@ import { type FileLayer, type FilePath, timesOf } from '../disk/file-layer.ts';
 import { haveSameState, type StateTable, statesOfRuns } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { ChunkRows } from './chunk-rows.ts';
-import { runsOf } from './chunk-runs.ts';
 import { ChunkWriter, type StoreParts } from './chunk-writer.ts';
 import { replaceFiles, surveyFiles } from './claim-files.ts';
 import { readContent, readerOf } from './content-reader.ts';
@@ -63,7 +62,7 @@ export interface ChunkStoreOptions {
  * 3. Then give the complete files their final names.
  * 4. Before truncating or extending a file, or overwriting a chunk, delete the rows that depend on it.
  *
- * The store never writes to the user's files (`OwnFiles`): `claim` finds them before the download starts, and `put`
+ * The store never writes to the user's files (`OwnFiles`): `claim` finds them before the download starts, and `ChunkWriter`
  * checks again.
  *
  * On opening, it trusts the rows of files that have not changed since they were verified (`VerifiedFiles`). Doubtful
@@ -77,11 +76,12 @@ export class ChunkStore {
   /** Chunks that must be hashed before they count. */
   readonly doubtful: Bitfield;
   readonly names: PartNames;
+  /** Takes the arriving chunks. Its caller must end the group whenever `isGroupFull`. */
+  readonly writer: ChunkWriter;
   readonly #database: PeerDatabase;
   readonly #sha1: string;
   readonly #groupBytes: number;
   readonly #parts: StoreParts;
-  readonly #writer: ChunkWriter;
   /** Indexes of the files that the user does not want. */
   #unwanted: Bitfield;
   /** Indexes of the files that were looked at when it was opened, because they were not carried. */
@@ -124,7 +124,7 @@ export class ChunkStore {
     const attributes = new ModesAndTimes({ ...known, edits });
     const isWanted = (index: number) => !this.#unwanted.has(index);
     this.#parts = { ...known, edits, finalNames, possibleCopies, attributes, isSequential, isWanted };
-    this.#writer = new ChunkWriter(this.#parts);
+    this.writer = new ChunkWriter(this.#parts);
     this.have = rows.have;
     this.doubtful = rows.doubtful;
     this.names = names;
@@ -196,7 +196,7 @@ export class ChunkStore {
 
   /**
    * Checks that all missing chunks may be written. Call it before the download starts, once no chunk is doubtful.
-   * Changes nothing if a file is in the way. `PossibleCopies` are judged later, by `put`.
+   * Changes nothing if a file is in the way. `PossibleCopies` are judged later, by `ChunkWriter`.
    * @param overwrite allows replacing the user's files, which include edited ones. Each one stays until its
    *   replacement is complete, and its correct chunks are copied
    * @returns chunks that are lost with the replaced files
@@ -209,42 +209,16 @@ export class ChunkStore {
     const { ours, replaced, dropped } = surveyFiles(this.#parts, this.#wanted, overwrite);
     edits.unfinish();
     if (overwrite) own.mayCreate = true;
-    const lost = replaceFiles(this.#parts, this.#writer, replaced, dropped);
+    const lost = replaceFiles(this.#parts, this.writer, replaced, dropped);
     for (const index of ours) {
       if (overwrite && isWanted(index)) edits.forget(index);
       edits.overrule(index);
-      this.#writer.makeReady(index);
+      this.writer.makeReady(index);
       const isNamedNow = isSequential && isWanted(index) && this.names.isPart(index) && !finalNames.isGivenUp(index);
       if (isNamedNow && finalNames.databaseWith(index).length === 0 && !edits.lookAt(index)) finalNames.take(index);
     }
     if (this.isGroupFull) this.flush();
     return lost;
-  }
-
-  /**
-   * Writes verified chunks, and ends the group whenever it is large enough.
-   * @param chunks by piece
-   * @param onFull ends the group, now or later
-   * @throws {FileError} if a chunk could not be written, and so is not in the store; FILE_EXISTS if the user has a
-   *   file there
-   * @throws {LostChunksError} if the group could not be made durable
-   */
-  putAll(chunks: ReadonlyMap<number, Uint8Array>, onFull = () => this.flush()): void {
-    const { info, rows } = this.#parts;
-    const missing = new Map(chunks);
-    for (const piece of chunks.keys()) if (this.have.has(piece)) missing.delete(piece);
-    for (const run of runsOf(info, missing)) {
-      const pieces = run.chunks.map((_, index) => run.first + index);
-      rows.drop(pieces);
-      for (const piece of pieces) this.doubtful.remove(piece);
-      this.#writer.writeRun(run);
-      if (this.isGroupFull) onFull();
-    }
-  }
-
-  /** The same for one chunk. */
-  put(piece: number, bytes: Uint8Array): void {
-    this.putAll(new Map([[piece, bytes]]));
   }
 
   /**
@@ -256,12 +230,12 @@ export class ChunkStore {
     const { rows, edits } = this.#parts;
     if (this.have.has(piece)) return true;
     this.doubtful.remove(piece);
-    if (isRight && this.#writer.count(piece)) {
+    if (isRight && this.writer.count(piece)) {
       if (this.isGroupFull) this.flush();
       return true;
     }
     if (!rows.saved.has(piece)) return false;
-    edits.lostChunk(Array.from(this.#writer.spansOf(piece), ({ file }) => file));
+    edits.lostChunk(Array.from(this.writer.spansOf(piece), ({ file }) => file));
     rows.drop([piece]);
     return false;
   }
@@ -271,8 +245,8 @@ export class ChunkStore {
     const { info, files, rows, verified, edits, finalNames } = this.#parts;
     // An open file may have been deleted and replaced.
     files.close();
-    for (const piece of this.have) this.#writer.forgetChunk(piece);
-    for (let index = 0; index < info.files.length; index++) this.#writer.forgetFile(index);
+    for (const piece of this.have) this.writer.forgetChunk(piece);
+    for (let index = 0; index < info.files.length; index++) this.writer.forgetFile(index);
     edits.beginRecheck();
     rows.doubtAll();
     for (const index of verified.indexes) finalNames.locate(index);
@@ -299,7 +273,7 @@ export class ChunkStore {
       this.doubtful.remove(piece);
       rows.join(piece);
     }
-    endGroup(this.#parts, this.#writer, unchanged);
+    endGroup(this.#parts, this.writer, unchanged);
   }
 
   /** Returns the states of the files that are verified and durable. It may be called after `close`. */
@@ -308,7 +282,7 @@ export class ChunkStore {
     const unproven = new Set(this.names.parts);
     for (let piece = 0; piece < info.pieceCount; piece++) {
       if (this.have.has(piece) && rows.saved.has(piece)) continue;
-      for (const { file } of this.#writer.spansOf(piece)) unproven.add(file);
+      for (const { file } of this.writer.spansOf(piece)) unproven.add(file);
     }
     return verified.proven(unproven);
   }
@@ -373,7 +347,7 @@ export class ChunkStore {
       return isDue && files.length(this.names.path(index)) === undefined;
     });
     if (missing.length === 0) return;
-    this.#writer.create(missing);
+    this.writer.create(missing);
     own.save();
     files.sync(missing.map((index) => this.names.path(index)));
   }
@@ -405,11 +379,11 @@ export class ChunkStore {
     if (pieces.length === 0) return pieces;
     // The path may now lead to another file than the open one.
     files.close();
-    for (const piece of pieces) for (const { file } of this.#writer.spansOf(piece)) this.#writer.forgetFile(file);
+    for (const piece of pieces) for (const { file } of this.writer.spansOf(piece)) this.writer.forgetFile(file);
     for (const index of changed) verified.note(index);
     // An existing neighbour keeps its state. It may have an edit that nobody has looked for yet.
     for (const index of verified.indexes) {
-      if (!this.#writer.isWhole(index) && !verified.stateOf(index)) verified.note(index);
+      if (!this.writer.isWhole(index) && !verified.stateOf(index)) verified.note(index);
     }
     return pieces;
   }
@@ -464,12 +438,12 @@ export class ChunkStore {
    * @throws {LostChunksError} if that fails; the store then no longer counts the chunks of the group
    */
   flush(): void {
-    endGroup(this.#parts, this.#writer);
+    endGroup(this.#parts, this.writer);
   }
 
   /** See `endGroupInBackground`. */
   flushInBackground(scope: Scope): Promise<void> | undefined {
-    return endGroupInBackground(this.#parts, this.#writer, scope);
+    return endGroupInBackground(this.#parts, this.writer, scope);
   }
 
   /**
@@ -489,7 +463,7 @@ export class ChunkStore {
     const isSource = purpose === 'share';
     const { info, rows, own, verified, edits, finalNames } = this.#parts;
     for (let index = 0; index < info.files.length; index++) {
-      if (verified.isKnown(index)) this.#writer.foundWhole(index);
+      if (verified.isKnown(index)) this.writer.foundWhole(index);
       else if (info.files.hasBytes(index)) this.#looked.add(index);
     }
     const known = this.#database.knownFiles(this.#sha1);
@@ -502,7 +476,7 @@ export class ChunkStore {
         if (!isSource && (!state || timesOf(state) !== stamp?.changed || state.bytes !== stamp.bytes)) {
           finalNames.locate(index);
         }
-        if (verified.lengthOf(index) === info.files.lengthOf(index)) this.#writer.foundWhole(index);
+        if (verified.lengthOf(index) === info.files.lengthOf(index)) this.writer.foundWhole(index);
       }
       verified.isFinished =
         !own.isShared &&

@@ -1,14 +1,15 @@
-import { type FileSpan, fileSpans, pieceBytes, piecesOf } from '../../bittorrent/content-layout.ts';
+import { type FileSpan, piecesOf } from '../../bittorrent/content-layout.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { FileError, type NewFile } from '../disk/file-layer.ts';
 import { findHoles } from '../disk/holes.ts';
-import type { ChunkRun } from './chunk-runs.ts';
+import { type ChunkRun, runsOf } from './chunk-runs.ts';
 import type { ModesAndTimes } from './modes-and-times.ts';
 import type { FileEdits, StoreFiles } from './ownership/file-edits.ts';
 import type { FinalNames } from './ownership/final-names.ts';
 import type { PossibleCopies } from './ownership/possible-copies.ts';
 import { changeError } from './ownership/sealed-files.ts';
+import { partsOfPiece, storedSpans } from './piece-parts.ts';
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -41,10 +42,7 @@ export class ChunkWriter {
 
   /** Returns the spans of a chunk, without those in pad files. */
   spansOf(piece: number): FileSpan[] {
-    const { info } = this.#store;
-    const first = piece * info.pieceLength;
-    const spans = fileSpans(info.files, first, first + pieceBytes(info, piece));
-    return spans.filter(({ file }) => info.files.isStored(file));
+    return storedSpans(this.#store.info, piece);
   }
 
   /** Takes note that a file has its full length. */
@@ -74,9 +72,25 @@ export class ChunkWriter {
 
   /**
    * Writes verified chunks, and adds them to the open group.
-   * @throws {FileError} FILE_EXISTS if the user has a file there
+   * @param chunks by piece
+   * @param afterRun may end the group
+   * @throws {FileError} if a chunk could not be written, and so is not in the store; FILE_EXISTS if the user has a
+   *   file there
    */
-  writeRun({ first, chunks }: ChunkRun): void {
+  write(chunks: ReadonlyMap<number, Uint8Array>, afterRun: () => void): void {
+    const { info, rows } = this.#store;
+    const missing = new Map(chunks);
+    for (const piece of chunks.keys()) if (rows.have.has(piece)) missing.delete(piece);
+    for (const run of runsOf(info, missing)) {
+      const pieces = run.chunks.map((_, index) => run.first + index);
+      rows.drop(pieces);
+      for (const piece of pieces) rows.doubtful.remove(piece);
+      this.#writeRun(run);
+      afterRun();
+    }
+  }
+
+  #writeRun({ first, chunks }: ChunkRun): void {
     if (chunks.length === 1) {
       this.#writeChunk(first, chunks[0]);
       return;
@@ -94,10 +108,8 @@ export class ChunkWriter {
     const existing: [FileSpan, Uint8Array][] = [];
     const filled = new Map<number, Uint8Array>();
     const missing: number[] = [];
-    for (const span of this.spansOf(piece)) {
+    for (const [span, part] of partsOfPiece(info, piece, bytes)) {
       const { file, offset, length } = span;
-      const start = info.files.offsetOf(file) + offset - piece * info.pieceLength;
-      const part = bytes.subarray(start, start + length);
       if (possibleCopies.has(file)) {
         this.#requireSame(file, offset, part);
         continue;

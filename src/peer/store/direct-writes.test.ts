@@ -24,10 +24,13 @@ test('a piece of a large content bypasses the page cache if nobody will read it 
   const sha1 = hash('sha1', info);
   const folder = temporaryFolder();
   const storage = new Storage(temporaryFolder(), inProcessScope());
-  await storage.open({ sha1, folder, metainfo: encodeMetainfo(info) }, layout.pieceCount);
-  const [bytes] = storage.allocatorOf(sha1)(PIECE);
+  await storage.of(sha1).open({ sha1, folder, metainfo: encodeMetainfo(info) }, layout.pieceCount);
+  const [bytes] = storage.placed(sha1).allocator(PIECE);
   bytes.set(data);
-  const [isRight] = await storage.put(sha1, [{ piece: 3, bytes }], false).finally(() => storage.close());
+  const [isRight] = await storage
+    .of(sha1)
+    .write([{ piece: 3, bytes }], false)
+    .finally(() => storage.close());
   const fd = openSync(join(folder, readdirSync(folder)[0]), 'r');
   t.after(() => closeSync(fd));
   assert.deepEqual([isRight, cache.isCached(fd, 3 * PIECE, PIECE)], [true, false]);

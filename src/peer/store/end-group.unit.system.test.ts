@@ -18,6 +18,7 @@ import { PeerDatabase } from './database.ts';
 import { BackgroundSyncFiles, PowerCutError } from './testing/storage-faults.ts';
 import { type TestContent, testContent } from './testing/test-content.ts';
 import { PIECE as COPY_PIECE, TestCopy } from './testing/test-copy.ts';
+import { writePieces } from './testing/write-pieces.ts';
 
 const PIECE = 1024;
 const diskError = () => new FileError('DISK_FULL', 'folder', 'the disk is full');
@@ -38,7 +39,7 @@ function storeOf(database: PeerDatabase, content: TestContent, scope = Scope.roo
     files,
     store,
     open,
-    put: (...pieces: number[]) => store.putAll(new Map(pieces.map((piece) => [piece, content.piece(piece)]))),
+    put: (...pieces: number[]) => writePieces(store, new Map(pieces.map((piece) => [piece, content.piece(piece)]))),
     flush: () => store.flushInBackground(scope),
     rows: () => database.chunks(sha1).map((offset) => offset / PIECE),
     /** The indexes of the files that have their final names. */
@@ -222,7 +223,7 @@ describe('While the writing thread syncs a group', () => {
 
   const calls: Record<string, (copy: TestCopy) => Promise<unknown>> = {
     close: (copy) => copy.close(),
-    finish: (copy) => copy.storage.finish(copy.sha1, true),
+    finish: (copy) => copy.storage.of(copy.sha1).finish(true),
     stop: (copy) => copy.storage.close(),
   };
   for (const [name, call] of Object.entries(calls)) {
@@ -250,13 +251,13 @@ describe('While the writing thread syncs a group', () => {
     assert.ok(await isWaiting(put));
     sync.resolve();
     await put;
-    assert.deepEqual([await copy.storage.finish(copy.sha1, true), named()], [[], ['a', 'b', 'c', 'd']]);
+    assert.deepEqual([await copy.storage.of(copy.sha1).finish(true), named()], [[], ['a', 'b', 'c', 'd']]);
   });
 
   it('a failure reaches `finish`, and the lost chunks can be written again', async (t) => {
     const { copy, sync, named, rows } = await syncing(t);
     await copy.put([2, 3]);
-    const finished = copy.storage.finish(copy.sha1, true);
+    const finished = copy.storage.of(copy.sha1).finish(true);
     sync.reject(diskError());
     await assert.rejects(finished, { code: 'CHUNKS_LOST', pieces: [0, 1, 2, 3] });
     assert.deepEqual([rows(), named()], [[], []]);

@@ -16,6 +16,7 @@ import { LostChunksError } from './chunk-rows.ts';
 import { ChunkStore } from './chunk-store.ts';
 import { PeerDatabase } from './database.ts';
 import { hashOfPiece } from './piece-hash.ts';
+import { writePiece } from './testing/write-pieces.ts';
 
 const PIECE = 32 * 1024;
 const FILES = {
@@ -85,7 +86,7 @@ function download(store: ChunkStore, applied: AppliedManifest, permission: { ove
   atOnce(applied.prepare());
   store.claim(permission.overwrite);
   permission.overwrite = false;
-  for (let piece = 0; piece < info.pieceCount; piece++) store.put(piece, bytesOf(piece));
+  for (let piece = 0; piece < info.pieceCount; piece++) writePiece(store, piece, bytesOf(piece));
   store.flush();
   assert.deepEqual(store.doubtChanged(), []);
   atOnce(applied.prepare());

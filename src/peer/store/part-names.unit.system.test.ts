@@ -29,6 +29,7 @@ import { PartNames, partName, partTag } from './part-names.ts';
 import { MAX_CACHED_FILES } from './reading/cached-files.ts';
 import { PIECE, TestCopy } from './testing/test-copy.ts';
 import { KillableDownload } from './testing/test-download.ts';
+import { writePiece } from './testing/write-pieces.ts';
 
 const SHA1 = '0123456789abcdef0123456789abcdef01234567';
 const MINE = 'my own notes';
@@ -80,8 +81,8 @@ describe('An unfinished file', { concurrency: true }, () => {
     await copy.put([1]);
     assert.deepEqual([...(await copy.begin()).have], [1]);
     assert.deepEqual(copy.files(), [part('a'), 'b', part('c')]);
-    await copy.storage.doubtAll(copy.sha1);
-    assert.deepEqual(await Promise.all([0, 1].map((piece) => copy.storage.check(copy.sha1, piece))), [false, true]);
+    await copy.storage.of(copy.sha1).doubtAll();
+    assert.deepEqual(await Promise.all([0, 1].map((piece) => copy.storage.of(copy.sha1).check(piece))), [false, true]);
     await copy.put([0]);
     assert.deepEqual([...(await copy.open()).doubtful], [], 'renaming is no edit');
     assert.deepEqual(copy.files(), ['a', 'b', part('c')]);
@@ -99,7 +100,7 @@ describe('An unfinished file', { concurrency: true }, () => {
       await copy.storage.liveRecord(copy.sha1);
       rmSync(copy.path('d0'), { recursive: true });
       await copy.put(copy.pieces.slice(folders));
-      assert.deepEqual(await copy.storage.finish(copy.sha1, true), [0]);
+      assert.deepEqual(await copy.storage.of(copy.sha1).finish(true), [0]);
     });
   }
 
@@ -121,11 +122,11 @@ describe('An unfinished file', { concurrency: true }, () => {
     await copy.open({ isSequential: true });
     const unwanted = new Bitfield(3);
     unwanted.add(2);
-    await copy.storage.choose(copy.sha1, unwanted);
-    await copy.storage.claim(copy.sha1);
+    await copy.storage.of(copy.sha1).choose(unwanted);
+    await copy.storage.of(copy.sha1).claim();
     assert.deepEqual(copy.files(), ['a']);
     await copy.put([1]);
-    assert.deepEqual(await copy.storage.finish(copy.sha1, true), []);
+    assert.deepEqual(await copy.storage.of(copy.sha1).finish(true), []);
     assert.deepEqual(
       ['a', 'b', 'c'].map((name) => existsSync(copy.path(name))),
       [true, true, false],
@@ -142,7 +143,7 @@ describe('An unfinished file', { concurrency: true }, () => {
     assert.deepEqual([...(await second.begin()).have], [0, 2]);
     await second.complete();
     const [{ folder, savedAs }] = await second.storage.contents();
-    const removal = { place: { folder, savedAs: savedAs! }, sha1s: [second.sha1], endsUpdate: false };
+    const removal = { place: { folder, savedAs: savedAs! }, sha1s: [second.sha1] };
     const { deleted, kept } = await second.storage.planRemoval(removal);
     assert.deepEqual([deleted.length, kept], [3, []]);
   });
@@ -155,7 +156,7 @@ describe('An unfinished file', { concurrency: true }, () => {
     const savedAs = async (name: string) => {
       const { metainfo, info } = testManifest({ '': 'another content' }, { name });
       const other = { sha1: formatInfoHash(info.infoHash), folder: copy.folder, metainfo };
-      return (await copy.storage.open(other, info.pieceCount)).savedAs;
+      return (await copy.storage.of(other.sha1).open(other, info.pieceCount)).savedAs;
     };
     assert.equal(await savedAs('tree'), 'tree (2)');
     assert.equal(await savedAs(basename(copy.part())), `tree.${copy.sha1.slice(0, 8)}.swarmkeeper_part`);
@@ -180,7 +181,7 @@ describe('An unfinished file', { concurrency: true }, () => {
       await waitFor('the end of the group', () => !copy.files().some(isOwnName));
       await sleep(LOOK_MS + 1);
       assert.deepEqual(await copy.read(), copy.tree.data);
-      assert.deepEqual([copy.questions, await copy.storage.finish(copy.sha1, true)], [0, []]);
+      assert.deepEqual([copy.questions, await copy.storage.of(copy.sha1).finish(true)], [0, []]);
     });
   }
 });
@@ -198,7 +199,7 @@ describe("A user's file under the final name", { concurrency: true }, () => {
     rmSync(copy.path('a'));
     const { have, isSettled } = await copy.begin();
     assert.deepEqual([have.isFull, isSettled], [true, false]);
-    await copy.storage.finish(copy.sha1, true);
+    await copy.storage.of(copy.sha1).finish(true);
     assert.deepEqual(readFileSync(copy.path('a')), THREE.a);
   });
 
@@ -221,7 +222,7 @@ describe("A user's file under the final name", { concurrency: true }, () => {
       const path = download.write('content', mine);
       download.restart();
       download.store.claim(true);
-      download.store.put(1, download.content.piece(1));
+      writePiece(download.store, 1, download.content.piece(1));
       download.restart();
       assert.deepEqual([download.store.deletable(), readFileSync(path).equals(mine)], [[0], true]);
       download.store.claim(true);
@@ -279,7 +280,7 @@ describe('A shared content whose source has vanished', () => {
     mkdirSync(copy.path(), { recursive: true });
     writeFileSync(copy.path('a'), THREE.a);
     await copy.open({ isShared: true });
-    await copy.storage.finish(copy.sha1, true);
+    await copy.storage.of(copy.sha1).finish(true);
     assert.deepEqual(copy.files(), ['a']);
     await copy.close();
     rmSync(copy.folder, { recursive: true });

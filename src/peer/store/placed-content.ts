@@ -7,17 +7,18 @@ import { inSlices, type Steps } from '../../runtime/steps.ts';
 import { machineOf } from '../../runtime/threads/machine.ts';
 import type { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { moving } from '../../runtime/threads/thread-messages.ts';
-import type { HandOver } from '../../sharing/update/stage/hand-over.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
+import { sentBytes } from '../base/zeros.ts';
 import type { Place } from '../disk/place.ts';
 import { stateIn } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import type { ContentCalls } from './content-storage.ts';
 import { infoSavedAs, passInfo } from './content-info.ts';
+import type { ContentStorage } from './content-storage.ts';
 import { IdleFiles } from './idle-files.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
+import { Batches } from './pool/batches.ts';
 import { PieceHashing } from './pool/piece-hashing.ts';
 import { expectWork } from './pool/thread-pool.ts';
 import { Reading } from './reading/reading.ts';
@@ -27,17 +28,17 @@ import {
   type ChunkToWrite,
   type ClaimChoices,
   type ClaimedFiles,
+  type ContentLocation,
   type ContentToOpen,
   type FileNews,
   type FoundChunks,
   notOpen,
   type OpenContent,
   type OpenedContent,
-  type PlacedContent,
   type StoreError,
   type WritingCalls,
 } from './storage-messages.ts';
-import { PieceWriting } from './writing/piece-writing.ts';
+import type { Replacement } from './versions/records.ts';
 
 /** The coarsest clock that file systems use for the time of a change (Linux before 6.13 with HZ=100). */
 const CLOCK_TICK_MS = 10;
@@ -47,6 +48,14 @@ const COPIED_BYTES = 1024 * 1024;
 
 /** A smaller content may as well stay in the page cache, where its user finds it. */
 export const LARGE_CONTENT_BYTES = 256 * 1024 * 1024;
+
+/** Hashing a content of this size takes less time than starting another thread for it. */
+export const SMALL_CONTENT_BYTES = 32 * 1024 * 1024;
+/** The writing thread needs help if more than this waits for it. The rest of a download's memory can still fill. */
+export const BACKLOG_BYTES = 8 * 1024 * 1024;
+
+/** Returns shared memory for some pieces of this length. */
+export type Allocator = (bytes: number) => Uint8Array[];
 
 /** What the storage tells those who use its contents, and asks them. */
 export interface StorageListener {
@@ -65,62 +74,83 @@ type Found = Pick<OpenContent, 'have' | 'doubtful' | 'isSettled'>;
 /** Error codes of reads from a sealed file that has changed. */
 export const CHANGES: ReadonlySet<string> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT']);
 
-/** The contents whose files are in their places, as the network thread sees them. */
-export class PlacedContents implements ContentCalls {
-  readonly #scope: Scope;
+/** What all placed contents of a store share on the network thread. */
+export class SharedParts {
+  readonly scope: Scope;
   /** The clock that gives files their times. */
-  readonly #fileClock: Clock;
-  readonly #writing: ThreadCalls<WritingCalls>;
-  readonly #hashing: PieceHashing;
-  readonly #reading: Reading;
-  readonly #layouts = new Map<string, ContentInfo>();
-  readonly #pieces: PieceWriting;
-  /** Contents with files that changed since they were sealed, by sha1. */
-  readonly #changed = new Map<string, ChangedFiles>();
-  readonly #idle: IdleFiles;
-  readonly #listeners = new Set<StorageListener>();
-  /** Undefined until a large download needs it. */
-  #hugePages: typeof import('../disk/linux-huge-pages.ts') | undefined;
+  readonly fileClock: Clock;
+  readonly writing: ThreadCalls<WritingCalls>;
+  readonly hashing: PieceHashing;
+  readonly reading: Reading;
+  readonly idle: IdleFiles;
+  readonly listeners = new Set<StorageListener>();
+  /** By sha1. */
+  readonly open = new Map<string, PlacedContent>();
+  /** Undefined until a large download needs huge pages. */
+  alignedBuffers: Allocator | undefined;
+  /** Bytes that wait for the writing thread, or that it works on. */
+  backlog = 0;
   /** Counts the changes that this peer has begun, or has learned of. */
-  #ownChanges = 0;
+  ownChanges = 0;
   /** Time of the last write to any content. */
-  #wroteMs = Number.NEGATIVE_INFINITY;
+  wroteMs = Number.NEGATIVE_INFINITY;
 
   constructor(scope: Scope, writing: ThreadCalls<WritingCalls>) {
-    this.#scope = scope;
-    this.#writing = writing;
-    this.#fileClock = machineOf(scope).clock;
-    this.#hashing = new PieceHashing(scope.child());
-    this.#pieces = new PieceWriting(this.#hashing, (sha1, chunks) => this.#write(sha1, chunks));
-    this.#reading = new Reading(scope.child());
-    this.#idle = new IdleFiles(scope, (sha1) => this.#forgetFiles(sha1));
+    this.scope = scope;
+    this.writing = writing;
+    this.fileClock = machineOf(scope).clock;
+    this.hashing = new PieceHashing(scope.child());
+    this.reading = new Reading(scope.child());
+    this.idle = new IdleFiles(scope, (sha1) => this.#forgetFiles(sha1));
   }
 
-  listen(listener: StorageListener): void {
-    this.#listeners.add(listener);
+  /** Closes the files of a content on all threads. Their next use reports a thread that has failed. */
+  #forgetFiles(sha1: string): void {
+    void Promise.allSettled([
+      this.writing.call('forgetFiles', sha1),
+      this.reading.forgetFiles(sha1),
+      this.hashing.forgetFiles(sha1),
+    ]);
+  }
+}
+
+/** A content whose files are in their place, as the network thread sees it. */
+export class PlacedContent implements ContentStorage {
+  readonly #shared: SharedParts;
+  readonly #sha1: string;
+  /** Defined while it is open. */
+  #layout: ContentInfo | undefined;
+  /** Undefined until the first piece arrives. */
+  #batches: Batches<ChunkToWrite, boolean> | undefined;
+  /** Its files that changed since they were sealed. */
+  #changed: ChangedFiles | undefined;
+
+  constructor(shared: SharedParts, sha1: string) {
+    this.#shared = shared;
+    this.#sha1 = sha1;
   }
 
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
     const info = passInfo(readMetainfo(wanted.metainfo).info);
     // A message would make two copies.
     const metainfo = new Uint8Array(wanted.metainfo);
-    const opened = await this.#writing.call('open', moving({ ...wanted, metainfo }, metainfo), info);
+    const opened = await this.#shared.writing.call('open', moving({ ...wanted, metainfo }, metainfo), info);
     return await this.#opened(wanted, pieceCount, opened);
   }
 
   /**
    * Gives a version that was switched in the rows of its place, and opens it.
-   * @param handOver its torrent and its manifest move to the writing thread
+   * @param replacement its torrent and its manifest move to the writing thread
    * @returns its verified pieces
    */
-  async takeOver(wanted: ContentToOpen, pieceCount: number, place: Place, handOver: HandOver): Promise<Bitfield> {
-    const { from, record } = handOver;
+  async takeOver(wanted: ContentToOpen, pieceCount: number, place: Place, replacement: Replacement): Promise<Bitfield> {
+    const { from, record } = replacement;
     const { metainfo, manifest } = record;
     const moved = moving(record, metainfo, manifest);
     const info = passInfo(readMetainfo(wanted.metainfo).info);
-    const opened = await this.#writing.call('installAndOpen', { ...wanted, metainfo }, info, place, from, moved);
+    const opened = await this.#shared.writing.call('installAndOpen', { ...wanted, metainfo }, info, place, from, moved);
     const { have } = await this.#opened(wanted, pieceCount, opened);
-    for (const listener of this.#listeners) listener.applied?.(wanted.sha1, handOver.notCopied);
+    for (const listener of this.#shared.listeners) listener.applied?.(wanted.sha1, replacement.notCopied);
     return have;
   }
 
@@ -129,91 +159,115 @@ export class PlacedContents implements ContentCalls {
     const { savedAs, renamed } = opened;
     const { sha1, folder, metainfo, copies } = wanted;
     const layout = infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed);
-    const content: PlacedContent = { sha1, folder, info: layout, follows, copies, parts };
+    const content: ContentLocation = { sha1, folder, info: layout, follows, copies, parts };
     const bitfields = bitfieldsOf(opened, pieceCount);
-    this.#hashing.open(content);
-    this.#reading.open(content, states);
+    this.#shared.hashing.open(content);
+    this.#shared.reading.open(content, states);
 
-    this.#layouts.set(content.sha1, layout);
-    this.#learn(sha1, news);
+    this.#layout = layout;
+    this.#shared.open.set(sha1, this);
+    this.#learn(news);
     if (!bitfields.have.isFull && layout.size >= LARGE_CONTENT_BYTES) {
-      if (!wanted.hashed) expectWork(this.#scope, 'pieces');
-      this.#hugePages ??= await loadNative(() => import('../disk/linux-huge-pages.ts'));
+      if (!wanted.hashed) expectWork(this.#shared.scope, 'pieces');
+      const load = () => import('../disk/linux-huge-pages.ts');
+      this.#shared.alignedBuffers ??= (await loadNative(load))?.alignedBuffers;
     }
     return { ...opened, unwanted: Bitfield.fromWire(opened.unwanted, layout.files.length), ...bitfields };
   }
 
   /** Returns how to get memory for the pieces of an open content. */
-  allocatorOf(sha1: string): (bytes: number) => Uint8Array[] {
-    const size = this.#layouts.get(sha1)?.size ?? 0;
-    if (size >= LARGE_CONTENT_BYTES && this.#hugePages) return this.#hugePages.alignedBuffers;
-    return (bytes) => adjacentBuffers(bytes, size);
+  get allocator(): Allocator {
+    const size = this.#layout?.size ?? 0;
+    const { alignedBuffers } = this.#shared;
+    return size >= LARGE_CONTENT_BYTES && alignedBuffers ? alignedBuffers : (bytes) => adjacentBuffers(bytes, size);
   }
 
-  async manifestBytes(sha1: string): Promise<Uint8Array | undefined> {
-    return await this.#writing.call('manifestBytes', sha1);
+  async manifestBytes(): Promise<Uint8Array | undefined> {
+    return await this.#shared.writing.call('manifestBytes', this.#sha1);
   }
 
-  async saveManifest(sha1: string, bytes: Uint8Array): Promise<string> {
-    const copy = bytes.length > COPIED_BYTES ? await inSlices(copyOf(bytes), this.#scope.clock) : undefined;
-    const hash = await this.#writing.call('saveManifest', sha1, moving(copy, copy) ?? bytes);
-    for (const listener of this.#listeners) listener.manifestSaved?.(sha1, hash);
+  async saveManifest(bytes: Uint8Array): Promise<string> {
+    const copy = bytes.length > COPIED_BYTES ? await inSlices(copyOf(bytes), this.#shared.scope.clock) : undefined;
+    const hash = await this.#shared.writing.call('saveManifest', this.#sha1, moving(copy, copy) ?? bytes);
+    for (const listener of this.#shared.listeners) listener.manifestSaved?.(this.#sha1, hash);
     return hash;
   }
 
-  async choose(sha1: string, unwanted: Bitfield): Promise<void> {
-    await this.#writing.call('choose', sha1, unwanted.bytes.slice());
+  async choose(unwanted: Bitfield): Promise<void> {
+    await this.#shared.writing.call('choose', this.#sha1, unwanted.bytes.slice());
   }
 
-  async claim(sha1: string, choices: ClaimChoices = {}): Promise<ClaimedFiles> {
-    const { news, ...claimed } = await this.#writing.call('claim', sha1, choices);
-    this.#idle.used(sha1);
-    this.#learn(sha1, news);
+  async claim(choices: ClaimChoices = {}): Promise<ClaimedFiles> {
+    const { news, ...claimed } = await this.#shared.writing.call('claim', this.#sha1, choices);
+    this.#shared.idle.used(this.#sha1);
+    this.#learn(news);
     return claimed;
   }
 
-  async put(sha1: string, pieces: readonly ArrivedPiece[], isReadSoon = true): Promise<boolean[]> {
-    const info = this.#layouts.get(sha1);
-    if (!info) throw notOpen(sha1);
-    return await this.#pieces.put(sha1, info, pieces, !isReadSoon && info.size >= LARGE_CONTENT_BYTES);
+  /**
+   * The writing thread also hashes the pieces while it keeps up, which saves a thread and half of the messages.
+   * Otherwise the pool hashes them first.
+   */
+  async write(pieces: readonly ArrivedPiece[], isReadSoon = true): Promise<boolean[]> {
+    const shared = this.#shared;
+    const info = this.#layout;
+    if (!info) throw notOpen(this.#sha1);
+    const isCold = !isReadSoon && info.size >= LARGE_CONTENT_BYTES;
+    const bytes = pieces.reduce((sum, each) => sum + each.bytes.length, 0);
+    // The writing thread waits for the disk during each write of a cold piece.
+    const needsHelp = isCold || (info.size > SMALL_CONTENT_BYTES && shared.backlog + bytes > BACKLOG_BYTES);
+    const verdicts = needsHelp ? await shared.hashing.verify(info, pieces, bytes) : [];
+    const toWrite = pieces.map((each, index) => ({
+      piece: each.piece,
+      bytes: sentBytes(each.bytes),
+      isRight: verdicts.at(index),
+      isCold,
+    }));
+    this.#batches ??= new Batches((batch) => this.#send(batch));
+    shared.backlog += bytes;
+    try {
+      return await this.#batches.add(toWrite, bytes);
+    } finally {
+      shared.backlog -= bytes;
+    }
   }
 
-  async #write(sha1: string, chunks: readonly ChunkToWrite[]): Promise<boolean[]> {
-    this.#ownChanges++;
-    const endWrite = this.#reading.beginWrite(sha1, this.#outerFiles(sha1, chunks));
+  async #send(chunks: readonly ChunkToWrite[]): Promise<boolean[]> {
+    this.#shared.ownChanges++;
+    const endWrite = this.#shared.reading.beginWrite(this.#sha1, this.#outerFiles(chunks));
     try {
-      const { areRight, news } = await this.#writing.call('put', sha1, chunks);
-      this.#learn(sha1, news);
-      this.#wroteMs = this.#fileClock.now();
+      const { areRight, news } = await this.#shared.writing.call('write', this.#sha1, chunks);
+      this.#learn(news);
+      this.#shared.wroteMs = this.#shared.fileClock.now();
       return areRight;
     } finally {
-      this.#idle.used(sha1);
+      this.#shared.idle.used(this.#sha1);
       endWrite();
     }
   }
 
-  async check(sha1: string, piece: number): Promise<boolean> {
-    const isRight = await this.#check(sha1, piece);
-    return await this.#writing.call('checked', sha1, piece, isRight);
+  async check(piece: number): Promise<boolean> {
+    const isRight = await this.#check(piece);
+    return await this.#shared.writing.call('checked', this.#sha1, piece, isRight);
   }
 
-  async doubtAll(sha1: string): Promise<void> {
-    this.#startAnew(sha1, await this.#writing.call('doubtAll', sha1));
+  async doubtAll(): Promise<void> {
+    this.#startAnew(await this.#shared.writing.call('doubtAll', this.#sha1));
   }
 
-  async finish(sha1: string, looksForChanges: boolean): Promise<readonly number[]> {
-    const { changed, news, notCopied } = await this.#writing.call('finish', sha1, looksForChanges);
+  async finish(looksForChanges: boolean): Promise<readonly number[]> {
+    const { changed, news, notCopied } = await this.#shared.writing.call('finish', this.#sha1, looksForChanges);
     if (changed.length > 0) {
-      this.#startAnew(sha1, news);
+      this.#startAnew(news);
       return changed;
     }
-    this.#learn(sha1, news);
-    if (notCopied) for (const listener of this.#listeners) listener.applied?.(sha1, notCopied);
-    if (news.states.indexes.length > 0) this.#wroteMs = this.#fileClock.now();
+    this.#learn(news);
+    if (notCopied) for (const listener of this.#shared.listeners) listener.applied?.(this.#sha1, notCopied);
+    if (news.states.indexes.length > 0) this.#shared.wroteMs = this.#shared.fileClock.now();
     // Programs may change a file as soon as it is reported complete. Wait, so that their change gets a later time than
     // our write.
-    const waitMs = this.#wroteMs + CLOCK_TICK_MS - this.#fileClock.now();
-    if (waitMs > 0) await new Promise<void>((resolve) => this.#fileClock.after(waitMs, resolve));
+    const waitMs = this.#shared.wroteMs + CLOCK_TICK_MS - this.#shared.fileClock.now();
+    if (waitMs > 0) await new Promise<void>((resolve) => this.#shared.fileClock.after(waitMs, resolve));
     return changed;
   }
 
@@ -221,38 +275,40 @@ export class PlacedContents implements ContentCalls {
    * Looks whether another program has changed some files of a finished content.
    * @returns as `finish`
    */
-  async lookAt(sha1: string, indexes: readonly number[]): Promise<readonly number[]> {
+  async lookAt(indexes: readonly number[]): Promise<readonly number[]> {
     // Starting anew forgets which files an upload has found changed, so the writing thread must learn of them.
-    const all = new Set([...indexes, ...(this.#changed.get(sha1)?.indexes ?? [])]);
-    const { changed, news } = await this.#writing.call('lookAt', sha1, [...all]);
-    if (changed.length > 0) this.#startAnew(sha1, news);
-    else this.#learn(sha1, news);
+    const all = new Set([...indexes, ...(this.#changed?.indexes ?? [])]);
+    const { changed, news } = await this.#shared.writing.call('lookAt', this.#sha1, [...all]);
+    if (changed.length > 0) this.#startAnew(news);
+    else this.#learn(news);
     return changed;
   }
 
-  readCached(sha1: string, offset: number, into: Uint8Array): boolean {
-    this.#idle.used(sha1);
-    return !this.#isUnproven(sha1, offset, into.length) && this.#reading.readCached(sha1, offset, into);
+  readCached(offset: number, into: Uint8Array): boolean {
+    this.#shared.idle.used(this.#sha1);
+    return !this.#isUnproven(offset, into.length) && this.#shared.reading.readCached(this.#sha1, offset, into);
   }
 
-  cachedRange(sha1: string, offset: number, length: number): FileRange | undefined {
-    this.#idle.used(sha1);
-    return this.#isUnproven(sha1, offset, length) ? undefined : this.#reading.cachedRange(sha1, offset, length);
+  cachedRange(offset: number, length: number): FileRange | undefined {
+    this.#shared.idle.used(this.#sha1);
+    return this.#isUnproven(offset, length) ? undefined : this.#shared.reading.cachedRange(this.#sha1, offset, length);
   }
 
-  async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
+  async read(offset: number, into: Uint8Array): Promise<void> {
     for (let failures = 0; ;) {
-      await this.#changed.get(sha1)?.prove(offset, into.length);
-      const ownChanges = this.#ownChanges;
+      await this.#changed?.prove(offset, into.length);
+      const ownChanges = this.#shared.ownChanges;
       try {
-        await this.#reading.read(sha1, offset, into, () => this.#catchUp(sha1)).finally(() => this.#idle.used(sha1));
+        await this.#shared.reading
+          .read(this.#sha1, offset, into, () => this.#catchUp())
+          .finally(() => this.#shared.idle.used(this.#sha1));
         // A change may have been noticed during the read.
-        if (!this.#isUnproven(sha1, offset, into.length)) return;
+        if (!this.#isUnproven(offset, into.length)) return;
       } catch (error) {
-        if (!CHANGES.has((error as StoreError).code) || !this.#layouts.has(sha1)) throw error;
-        const hasChanged = await this.#changedFiles(sha1).look(offset, into.length);
+        if (!CHANGES.has((error as StoreError).code) || !this.#layout) throw error;
+        const hasChanged = await this.#changedFiles().look(offset, into.length);
         // The read may have met a write or a renaming of this peer.
-        if (hasChanged || ownChanges !== this.#ownChanges) continue;
+        if (hasChanged || ownChanges !== this.#shared.ownChanges) continue;
         // Another read may have noticed it first, so try once more.
         if (++failures > 1) throw error;
       }
@@ -260,37 +316,29 @@ export class PlacedContents implements ContentCalls {
   }
 
   /** Call this before the writing thread closes or removes the content. */
-  async stopReading(sha1: string): Promise<void> {
-    this.#forgetChanges(sha1);
-    await Promise.all([this.#reading.close(sha1), this.#hashing.closeContent(sha1)]);
-    this.#layouts.delete(sha1);
-    this.#pieces.flush();
+  async stopReading(): Promise<void> {
+    this.#forgetChanges();
+    await Promise.all([this.#shared.reading.close(this.#sha1), this.#shared.hashing.closeContent(this.#sha1)]);
+    this.#layout = undefined;
+    this.#shared.open.delete(this.#sha1);
+    this.flush();
   }
 
-  /** Sends the pieces that wait for the writing thread. */
+  /** Sends the pieces that wait for the writing thread, so that no later call overtakes them. */
   flush(): void {
-    this.#pieces.flush();
+    this.#batches?.flush();
   }
 
-  #check(sha1: string, piece: number): Promise<boolean> {
-    return this.#hashing.check(sha1, piece).finally(() => this.#idle.used(sha1));
-  }
-
-  /** Closes the files of a content on all threads. Their next use reports a thread that has failed. */
-  #forgetFiles(sha1: string): void {
-    void Promise.allSettled([
-      this.#writing.call('forgetFiles', sha1),
-      this.#reading.forgetFiles(sha1),
-      this.#hashing.forgetFiles(sha1),
-    ]);
+  #check(piece: number): Promise<boolean> {
+    return this.#shared.hashing.check(this.#sha1, piece).finally(() => this.#shared.idle.used(this.#sha1));
   }
 
   /**
    * Returns the indexes of the files that chunks may share with others. Nobody reads those in between before their
    * chunk is there.
    */
-  #outerFiles(sha1: string, chunks: readonly ChunkToWrite[]): number[] {
-    const layout = this.#layouts.get(sha1);
+  #outerFiles(chunks: readonly ChunkToWrite[]): number[] {
+    const layout = this.#layout;
     if (!layout) return [];
     const { files, pieceLength } = layout;
     const indexes = new Set<number>();
@@ -302,70 +350,69 @@ export class PlacedContents implements ContentCalls {
   }
 
   /** Seals files as the writing thread left them. */
-  #learn(sha1: string, { states, edited }: FileNews): void {
-    if (states.indexes.length > 0) this.#ownChanges++;
-    this.#reading.seal(sha1, states);
-    if (edited.length === 0 || !this.#layouts.has(sha1)) return;
-    this.#reopenForHashing(sha1);
+  #learn({ states, edited }: FileNews): void {
+    if (states.indexes.length > 0) this.#shared.ownChanges++;
+    this.#shared.reading.seal(this.#sha1, states);
+    if (edited.length === 0 || !this.#layout) return;
+    this.#reopenForHashing();
     const stateOf = (index: number) => stateIn(states.states, states.indexes.indexOf(index)) ?? undefined;
-    this.#changedFiles(sha1).found(new Map(edited.map((index) => [index, stateOf(index)])));
+    this.#changedFiles().found(new Map(edited.map((index) => [index, stateOf(index)])));
   }
 
   /** Seals the files that the writing thread has changed between calls. */
-  async #catchUp(sha1: string): Promise<void> {
-    this.#learn(sha1, await this.#writing.call('news', sha1));
+  async #catchUp(): Promise<void> {
+    // If it was closed during a read, the changes belong to whoever has opened it again.
+    if (!this.#layout) return;
+    this.#learn(await this.#shared.writing.call('news', this.#sha1));
   }
 
   /** Takes the states of files whose chunks the caller will hash again. */
-  #startAnew(sha1: string, { states }: FileNews): void {
-    this.#forgetChanges(sha1);
-    this.#reading.seal(sha1, states);
-    this.#reopenForHashing(sha1);
+  #startAnew({ states }: FileNews): void {
+    this.#forgetChanges();
+    this.#shared.reading.seal(this.#sha1, states);
+    this.#reopenForHashing();
   }
 
   /**
    * Makes later checks open the files again, because they may have been replaced. Those checks report a thread that has
    * failed.
    */
-  #reopenForHashing(sha1: string): void {
-    this.#hashing.forgetFiles(sha1).catch(() => {});
+  #reopenForHashing(): void {
+    this.#shared.hashing.forgetFiles(this.#sha1).catch(() => {});
   }
 
-  #isUnproven(sha1: string, offset: number, length: number): boolean {
-    return this.#changed.get(sha1)?.isUnproven(offset, length) ?? false;
+  #isUnproven(offset: number, length: number): boolean {
+    return this.#changed?.isUnproven(offset, length) ?? false;
   }
 
   /** See `ChangedFiles.isImpatient`. */
-  giveUpEarly(sha1: string, when: () => boolean): void {
-    if (this.#layouts.has(sha1)) this.#changedFiles(sha1).isImpatient = when;
+  giveUpEarly(when: () => boolean): void {
+    if (this.#layout) this.#changedFiles().isImpatient = when;
   }
 
-  #changedFiles(sha1: string): ChangedFiles {
-    let files = this.#changed.get(sha1);
-    if (!files) {
-      files = new ChangedFiles(this.#scope, {
-        layout: this.#layouts.get(sha1)!,
-        has: (piece) => this.#listeners.values().some((listener) => listener.has?.(sha1, piece)),
-        changed: async (indexes) => {
-          // Close the open files first, because they may have been replaced.
-          await this.#hashing.forgetFiles(sha1);
-          return await this.#reading.changed(sha1, indexes, () => this.#catchUp(sha1));
-        },
-        accept: (states) => this.#reading.accept(sha1, states),
-        check: (piece) => this.#check(sha1, piece),
-        verified: (indexes) => this.#writing.call('verified', sha1, this.#reading.sealed(sha1, indexes)),
-        failed: (error) => {
-          for (const listener of this.#listeners) listener.failed?.(sha1, error);
-        },
-      });
-      this.#changed.set(sha1, files);
-    }
-    return files;
+  #changedFiles(): ChangedFiles {
+    this.#changed ??= new ChangedFiles(this.#shared.scope, {
+      layout: this.#layout!,
+      has: (piece) => this.#shared.listeners.values().some((listener) => listener.has?.(this.#sha1, piece)),
+      changed: async (indexes) => {
+        // Close the open files first, because they may have been replaced.
+        await this.#shared.hashing.forgetFiles(this.#sha1);
+        return await this.#shared.reading.changed(this.#sha1, indexes, () => this.#catchUp());
+      },
+      accept: (states) => this.#shared.reading.accept(this.#sha1, states),
+      check: (piece) => this.#check(piece),
+      verified: (indexes) =>
+        this.#shared.writing.call('verified', this.#sha1, this.#shared.reading.sealed(this.#sha1, indexes)),
+      failed: (error) => {
+        for (const listener of this.#shared.listeners) listener.failed?.(this.#sha1, error);
+      },
+    });
+    return this.#changed;
   }
 
-  #forgetChanges(sha1: string): void {
-    this.#changed.get(sha1)?.close();
-    this.#changed.delete(sha1);
+  #forgetChanges(): void {
+    this.#changed?.close();
+    this.#changed = undefined;
   }
 }
 

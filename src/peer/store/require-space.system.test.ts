@@ -32,7 +32,7 @@ describe('A download that is larger than the free space', () => {
     await assert.rejects(copy.begin({ manifest: copy.tree.manifest.bytes }), FULL);
     assert.deepEqual(readdirSync(copy.folder), []);
     grow('1536k');
-    await copy.storage.claim(copy.sha1);
+    await copy.storage.of(copy.sha1).claim();
     await copy.complete();
   });
 
@@ -46,8 +46,8 @@ describe('A download that is larger than the free space', () => {
     await copy.open();
     const unwanted = new Bitfield(3);
     unwanted.add(2);
-    await copy.storage.choose(copy.sha1, unwanted);
-    await copy.storage.claim(copy.sha1);
+    await copy.storage.of(copy.sha1).choose(unwanted);
+    await copy.storage.of(copy.sha1).claim();
     await copy.put(copy.pieces.slice(0, 16));
   });
 

@@ -10,6 +10,7 @@ import { stateIn, stateTable } from '../disk/state-table.ts';
 import { ChunkStore } from './chunk-store.ts';
 import { PeerDatabase } from './database.ts';
 import { statesOf, testContent } from './testing/test-content.ts';
+import { writePiece } from './testing/write-pieces.ts';
 
 const FILES = 256;
 const { sha1, metainfo, info, piece } = testContent(
@@ -28,7 +29,7 @@ function partsIn(t: TestContext, folder: string, isShared: boolean) {
 function download(parts: ReturnType<typeof partsIn>): void {
   const store = ChunkStore.open({ ...parts, purpose: 'get' });
   store.claim();
-  for (let index = 0; index < info.pieceCount; index++) store.put(index, piece(index));
+  for (let index = 0; index < info.pieceCount; index++) writePiece(store, index, piece(index));
   store.flush();
   store.doubtChanged();
   store.finish();

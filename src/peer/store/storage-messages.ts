@@ -47,7 +47,7 @@ export interface WritingCalls extends EntryCalls {
   saveManifest(sha1: string, bytes: Uint8Array): string;
   storedVersion(sha1: string): StoredVersion | undefined;
   /** Writes those of the chunks that have the right hash, and says which they are. */
-  put(sha1: string, chunks: readonly ChunkToWrite[]): { readonly areRight: boolean[]; readonly news: FileNews };
+  write(sha1: string, chunks: readonly ChunkToWrite[]): { readonly areRight: boolean[]; readonly news: FileNews };
   /** Takes the result of hashing a chunk on the disk. Returns false also if its files are too long. */
   checked(sha1: string, piece: number, isRight: boolean): boolean;
   /** Prepares for downloading the missing chunks. */
@@ -73,11 +73,14 @@ export interface WritingCalls extends EntryCalls {
   saveNotCopied(sha1: string, notCopied: OpenedContent['notCopied']): void;
   close(sha1: string): void;
   /** The paths are full ones. */
-  planRemoval(removal: Removal): PlannedRemoval;
-  deleteReplaced(place: Place): void;
+  planRemoval(removal: Removal, further: FurtherFiles<string>): PlannedRemoval<string>;
+  removalEffects(removal: Removal): RemovalEffects;
+  /** Undefined unless the content is open, and behind a link. */
+  editsBehindLink(sha1: string): { readonly place: Place; readonly edited: readonly string[] } | undefined;
+  hasSharesIn(place: Place): boolean;
   remove(sha1: string, deletesFiles: boolean): void;
   chunkPage(sha1: string, limit: number, after?: number): ChunkPage;
-  /** These are for updates; see `OpenContents` and `../stage/records.ts`. */
+  /** These replace one version of a place by another; see `OpenContents` and `installRecord`. */
   recordAt(place: Place): PlacedRecord | undefined;
   isUnfinished(sha1: string): boolean;
   liveRecord(sha1: string, userModified?: readonly number[]): LiveRecord;
@@ -92,30 +95,44 @@ export interface WritingCalls extends EntryCalls {
 export interface Removal {
   readonly place: Place;
   readonly sha1s: readonly string[];
-  /** True if the update under way ends too. */
-  readonly endsUpdate: boolean;
   /** The content that a repair has closed. The plan opens it, so the other calls for this sha1 wait (`inOrderOfContent`). */
   readonly sha1?: string | undefined;
 }
 
-/**
- * - `file`: a downloaded file or link; `part`: an unfinished one; `upload`: the peer's copy of an uploaded file.
- * - `replaced`: in a folder `NAME (replaced DATE)`; `version`: in the hidden previous version, or one of `--atomic`.
- * - `work`: a record or an unfinished file of an update.
- */
-export type DeletedKind = 'file' | 'part' | 'upload' | 'replaced' | 'version' | 'work';
+/** What a higher layer must know to find its `FurtherFiles`. */
+export interface RemovalEffects {
+  /** True if no content stays at the place, and the user has not shared the last one. */
+  readonly vacatesPlace: boolean;
+  /** See `StorageExtension.keepEdits`. */
+  readonly editsBehindLink: readonly string[];
+}
 
-export interface PlannedFile {
+/** The files that a higher layer deletes along with a place. All paths are full ones. */
+export interface FurtherFiles<Kind> {
+  readonly groups: readonly {
+    readonly kind: Kind;
+    readonly paths: readonly string[];
+    /** See `PlannedFiles.addPath`. */
+    readonly areUnfinished: boolean;
+  }[];
+  /** Whatever else is in these is listed as kept. */
+  readonly folders: readonly string[];
+}
+
+/** `file`: a downloaded file or link; `part`: an unfinished one; `upload`: the peer's copy of an uploaded file. */
+export type DeletedKind = 'file' | 'part' | 'upload';
+
+export interface PlannedFile<FurtherKind = never> {
   readonly path: string;
   /** The bytes that its deletion frees. */
   readonly size: number;
-  readonly kind: DeletedKind;
+  readonly kind: DeletedKind | FurtherKind;
   /** Changes if the file is written to or replaced. */
   readonly stamp: string;
 }
 
-export interface PlannedRemoval {
-  readonly deleted: readonly PlannedFile[];
+export interface PlannedRemoval<FurtherKind = never> {
+  readonly deleted: readonly PlannedFile<FurtherKind>[];
   /** The paths of the item's other files. Empty if nothing is deleted, because then all of them stay. */
   readonly kept: readonly string[];
 }
@@ -148,7 +165,7 @@ export interface ReadingCalls {
 }
 
 /** What a thread needs to find the files of a content. */
-export interface PlacedContent extends Pick<ContentToOpen, 'sha1' | 'folder' | 'follows' | 'copies'> {
+export interface ContentLocation extends Pick<ContentToOpen, 'sha1' | 'folder' | 'follows' | 'copies'> {
   /** With the paths that its files have on this disk. */
   readonly info: ContentInfo;
   /** `PartNames.shared`. Default: all files have their final names. */
@@ -156,7 +173,7 @@ export interface PlacedContent extends Pick<ContentToOpen, 'sha1' | 'folder' | '
 }
 
 /** The same in a message. */
-export interface PassedContent extends Omit<PlacedContent, 'info'> {
+export interface PassedContent extends Omit<ContentLocation, 'info'> {
   readonly info: PassedInfo;
 }
 
@@ -283,8 +300,8 @@ export interface OpenContent
     'savedAs' | 'renamed' | 'added' | 'isShared' | 'manifestHash' | 'version' | 'earlier' | 'isSettled'
   > {
   readonly notCopied?: OpenedContent['notCopied'];
-  /** True if it replaces another content, and is not in place yet. */
-  readonly isStaged?: boolean;
+  /** True if it has an `ExternalStorage`. */
+  readonly isExternal?: boolean;
   /** Indexes of the files that the user does not want. */
   readonly unwanted: Bitfield;
   /** Pieces that are present and verified, and pieces to hash. */

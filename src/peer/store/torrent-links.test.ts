@@ -32,8 +32,8 @@ async function download(copy: TestCopy): Promise<TestCopy> {
 
 async function restart(copy: TestCopy): Promise<void> {
   await copy.open();
-  await copy.storage.claim(copy.sha1, { isAsked: false });
-  await copy.storage.finish(copy.sha1, true);
+  await copy.storage.of(copy.sha1).claim({ isAsked: false });
+  await copy.storage.of(copy.sha1).finish(true);
 }
 
 function linksOf(copy: TestCopy): string[] {
@@ -139,14 +139,14 @@ describe('a link in a torrent', () => {
     await copy.open();
     const unwanted = new Bitfield(copy.tree.info.files.length);
     for (const index of [0, 1]) unwanted.add(index);
-    await copy.storage.choose(copy.sha1, unwanted);
-    await copy.storage.claim(copy.sha1);
+    await copy.storage.of(copy.sha1).choose(unwanted);
+    await copy.storage.of(copy.sha1).claim();
     await copy.put([2]);
-    await copy.storage.finish(copy.sha1, true);
+    await copy.storage.of(copy.sha1).finish(true);
     assert.deepEqual(linksOf(copy), ['lib/v1/g -> ../../a']);
     assert.partialDeepStrictEqual(copy.reports, [[{ path: 'lib/v1/bad' }, { path: 'lib/v1/g', targets: ['a'] }]]);
     assert.equal(lacksOf(copy).length, 2);
-    await copy.storage.choose(copy.sha1, new Bitfield(unwanted.size));
+    await copy.storage.of(copy.sha1).choose(new Bitfield(unwanted.size));
     await download(copy);
     assert.deepEqual(linksOf(copy), ['f -> a', 'lib/v1/g -> ../../a']);
   });

@@ -76,7 +76,7 @@ for (const isComplete of [true, false]) {
     const { have } = await copy.begin();
     assert.equal(have.isFull, isComplete);
     await copy.put(copy.pieces.filter((piece) => !have.has(piece)));
-    await copy.storage.finish(copy.sha1, true);
+    await copy.storage.of(copy.sha1).finish(true);
     assert.deepEqual([await copy.read(), copy.files().includes(JOURNAL)], [copy.tree.data, isComplete]);
   });
 }

@@ -11,8 +11,8 @@ import { areKnownZeros, knownZeros } from '../base/zeros.ts';
 import { peer } from '../content/testing/test-managers.ts';
 import { ChunkRows } from './chunk-rows.ts';
 import { PeerDatabase } from './database.ts';
+import { PlacedContent } from './placed-content.ts';
 import { MIB, noise, publish } from './reuse/testing/test-versions.ts';
-import { Storage } from './storage.ts';
 import { PIECE, TestCopy } from './testing/test-copy.ts';
 
 const native = await loadNative(() => import('../disk/linux-file-calls.ts'));
@@ -48,17 +48,17 @@ async function downloaded(t: TestContext): Promise<TestCopy> {
 
 /** Returns the pieces that a re-check finds wrong. */
 async function recheck({ storage, sha1, pieces }: TestCopy): Promise<number[]> {
-  await storage.doubtAll(sha1);
+  await storage.of(sha1).doubtAll();
   const wrong: number[] = [];
-  for (const piece of pieces) if (!(await storage.check(sha1, piece))) wrong.push(piece);
+  for (const piece of pieces) if (!(await storage.of(sha1).check(piece))) wrong.push(piece);
   return wrong;
 }
 
 describe('Pieces of zeros', () => {
   it('reach the store without any bytes to look at', async (t) => {
-    const put = t.mock.method(Storage.prototype, 'put');
+    const put = t.mock.method(PlacedContent.prototype, 'write');
     await (await publish(t, undefined, filesOf(1), { pieceLength: PIECE })).get(await peer(t));
-    const withBytes = put.mock.calls.flatMap((call) => call.arguments[1]).filter(({ bytes }) => !areKnownZeros(bytes));
+    const withBytes = put.mock.calls.flatMap((call) => call.arguments[0]).filter(({ bytes }) => !areKnownZeros(bytes));
     assert.deepEqual(new Set(withBytes.map(({ piece }) => piece)), new Set([0, HOLE / PIECE]));
   });
 
@@ -66,7 +66,7 @@ describe('Pieces of zeros', () => {
     const copy = new TestCopy(t, filesOf(1));
     await copy.begin();
     const zeros = [0, 1].map((piece) => ({ piece, bytes: knownZeros(PIECE) }));
-    assert.deepEqual(await copy.storage.put(copy.sha1, zeros), [false, true]);
+    assert.deepEqual(await copy.storage.of(copy.sha1).write(zeros), [false, true]);
   });
 
   it('do not fill a group, so they cause few syncs', (t) => {

@@ -10,7 +10,7 @@ export const CHECKS_UNDER_WAY = 8;
 interface StoredContent {
   readonly info: TorrentInfo;
   readonly sha1: string;
-  readonly storage: Pick<Storage, 'check'>;
+  readonly storage: Pick<Storage, 'of'>;
   readonly now: () => number;
 }
 
@@ -44,7 +44,7 @@ export class DoubtfulPieces {
     const checkNext = async () => {
       for (const piece of pieces) {
         if (signal.aborted || errors.length > 0) return;
-        const isRight = await storage.check(sha1, piece);
+        const isRight = await storage.of(sha1).check(piece);
         this.pieces.remove(piece);
         this.meter.add(now(), pieceBytes(info, piece));
         if (isRight) onRight(piece);

@@ -112,7 +112,7 @@ export class DownloadFiles {
   async saveChoice(wantsMore: boolean): Promise<void> {
     const unwanted = this.#unwanted;
     try {
-      await this.#storage.choose(this.#owner.sha1, unwanted);
+      await this.#storage.of(this.#owner.sha1).choose(unwanted);
     } catch (error) {
       // A later choice gets an attempt of its own.
       if (this.#unwanted === unwanted) this.#unwanted = this.#savedUnwanted;
@@ -138,7 +138,7 @@ export class DownloadFiles {
     };
     this.#restoresTree = false;
     try {
-      const { lost, userModified } = await this.#storage.claim(sha1, choices);
+      const { lost, userModified } = await this.#storage.of(sha1).claim(choices);
       // An update that leaves edits does so whoever has asked for it.
       if (userModified && choices.isAsked) this.#isAsked = false;
       this.#setUserModified(userModified);
@@ -153,10 +153,10 @@ export class DownloadFiles {
     if (!picker.isDone) this.#hasRechecked = false;
   }
 
-  /** See `Storage.finish`. @returns the pieces that must be hashed again */
+  /** See `ContentStorage.finish`. @returns the pieces that must be hashed again */
   async finish(): Promise<readonly number[]> {
     try {
-      const changed = await this.#storage.finish(this.#owner.sha1, !this.#hasRechecked);
+      const changed = await this.#storage.of(this.#owner.sha1).finish(!this.#hasRechecked);
       this.#hasRechecked = changed.length > 0;
       return changed;
     } catch (error) {
@@ -176,19 +176,22 @@ export class DownloadFiles {
   /** Like `verify`, but only for these files. */
   async verifySome(indexes: readonly number[]): Promise<readonly number[]> {
     const { sha1, info } = this.#owner;
-    const changed = await this.#storage.lookAt(sha1, indexes).catch((error: StoreError) => {
-      this.#owner.lost(error.pieces ?? []);
-      throw error;
-    });
+    const changed = await this.#storage
+      .placed(sha1)
+      .lookAt(indexes)
+      .catch((error: StoreError) => {
+        this.#owner.lost(error.pieces ?? []);
+        throw error;
+      });
     this.#hasRechecked = changed.length > 0;
     const hasEmptyFile = indexes.some((index) => info.files.lengthOf(index) === 0);
     if (changed.length === 0 && hasEmptyFile && this.areLeftToUser) await this.claim();
     return changed;
   }
 
-  /** See `Storage.manifestBytes`. */
+  /** See `ContentStorage.manifestBytes`. */
   manifestBytes(): Promise<Uint8Array | undefined> {
-    return this.#storage.manifestBytes(this.#owner.sha1);
+    return this.#storage.of(this.#owner.sha1).manifestBytes();
   }
 
   /** See `Storage.survey`. */

@@ -127,7 +127,7 @@ export class Download implements DownloadStatus {
     this.files = new DownloadFiles(this, options);
     this.version = options.sessionVersion;
     this.manifest = new ManifestExchange(this, options.manifestHash, options.manifestSetting, {
-      load: () => storage.manifestBytes(sha1),
+      load: () => storage.of(sha1).manifestBytes(),
       save: (bytes) => this.#saveManifest(bytes),
       use: (hash) => this.#useManifest(hash),
       released: () => this.manifestReleased(),
@@ -218,7 +218,7 @@ export class Download implements DownloadStatus {
    * @throws {StoreError}
    */
   async read(offset: number, into: Uint8Array): Promise<void> {
-    if (!this.#storage.readCached(this.sha1, offset, into)) await this.#storage.read(this.sha1, offset, into);
+    if (!this.#storage.of(this.sha1).readCached(offset, into)) await this.#storage.of(this.sha1).read(offset, into);
   }
 
   /** Indexes of the files that the user does not want. */
@@ -287,7 +287,7 @@ export class Download implements DownloadStatus {
   async doubtAll(): Promise<void> {
     this.#disconnectForCheck();
     await this.#writesEnded.until(() => !this.isWriting);
-    await this.#storage.doubtAll(this.sha1);
+    await this.#storage.of(this.sha1).doubtAll();
     this.lost([...this.have]);
     this.doubtful.pieces.addAll();
   }
@@ -343,7 +343,7 @@ export class Download implements DownloadStatus {
       download: this,
       earlier: options.earlier,
       hasManifest: () => this.manifest.hash !== undefined,
-      loadManifest: () => storage.manifestBytes(sha1),
+      loadManifest: () => storage.of(sha1).manifestBytes(),
       read: (offset, into) => this.read(offset, into),
       take: (piece) => this.#completed(piece),
       prepared: () => this.connections.planner.fillAll(),
@@ -353,9 +353,9 @@ export class Download implements DownloadStatus {
       this.isUrgent || this.connections.sessions.values().some((each) => each.isLeecher && !each.hidesPieces);
     const intake = new PieceIntake({ info, picker, storage, filler, judge, sha1, maxActive, isReadSoon });
     const partialOffer = new PartialOffer(this, {
-      cachedRange: ({ piece, begin, length }) => storage.cachedRange(sha1, piece * pieceLength + begin, length),
-      readCached: ({ piece, begin }, into) => storage.readCached(sha1, piece * pieceLength + begin, into),
-      read: ({ piece, begin }, into) => storage.read(sha1, piece * pieceLength + begin, into),
+      cachedRange: ({ piece, begin, length }) => storage.of(sha1).cachedRange(piece * pieceLength + begin, length),
+      readCached: ({ piece, begin }, into) => storage.of(sha1).readCached(piece * pieceLength + begin, into),
+      read: ({ piece, begin }, into) => storage.of(sha1).read(piece * pieceLength + begin, into),
       readUntouched: (offset, into) => storage.readUntouched(sha1, offset, into),
       failed: (error) => this.filesFailed(error as StoreError),
     });
@@ -418,7 +418,7 @@ export class Download implements DownloadStatus {
 
   async #saveManifest(bytes: Uint8Array): Promise<boolean> {
     try {
-      await this.#storage.saveManifest(this.sha1, bytes);
+      await this.#storage.of(this.sha1).saveManifest(bytes);
       return true;
     } catch (error) {
       if (!BAD_MANIFESTS.has((error as StoreError).code)) this.content.fail(error as StoreError);

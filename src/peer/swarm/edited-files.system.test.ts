@@ -231,12 +231,12 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
 
   it('is hashed to the end if its times changed, even if the download is asked twice to finish', async (t) => {
     const at = await touched(t);
-    const { storage } = at.manager;
+    const storage = at.manager.storage.of(at.download.sha1);
     const check = storage.check.bind(storage);
     const states = new Set<string>();
-    t.mock.method(storage, 'check', async (sha1: string, piece: number) => {
+    t.mock.method(storage, 'check', async (piece: number) => {
       at.download.manifestReleased();
-      return await check(sha1, piece).finally(() => states.add(at.download.state));
+      return await check(piece).finally(() => states.add(at.download.state));
     });
     await offerAll(at);
     await at.finished();
@@ -257,22 +257,22 @@ describe('A file of an incomplete download', { concurrency: true }, () => {
 
   it('may be hashed again at the end while the download is removed', async (t) => {
     const at = await touched(t);
-    const { storage } = at.manager;
+    const storage = at.manager.storage.of(at.download.sha1);
     const check = storage.check.bind(storage);
     const removed = Promise.withResolvers<void>();
-    const checks = t.mock.method(storage, 'check', (sha1: string, piece: number) => {
-      removed.resolve(at.manager.remove(sha1));
-      return check(sha1, piece);
+    const checks = t.mock.method(storage, 'check', (piece: number) => {
+      removed.resolve(at.manager.remove(at.download.sha1));
+      return check(piece);
     }).mock;
     await offerAll(at);
     await removed.promise;
     assert.equal(await checks.calls[0].result, true, 'the removal did not wait for the hashing');
-    assert.deepEqual([at.download.reason, await storage.contents()], [undefined, []]);
+    assert.deepEqual([at.download.reason, await at.manager.storage.contents()], [undefined, []]);
   });
 
   it('pauses the download if it cannot be hashed again at the end, or at a resume', async (t) => {
     const at = await touched(t);
-    const { mock } = t.mock.method(at.manager.storage, 'check', () =>
+    const { mock } = t.mock.method(at.manager.storage.of(at.download.sha1), 'check', () =>
       Promise.reject(Object.assign(new Error('content/a cannot be read'), { code: 'EIO' })),
     );
     await offerAll(at);

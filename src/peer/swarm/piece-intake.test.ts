@@ -21,7 +21,7 @@ it('A piece gets the memory of one that was given up', () => {
   const intake = new PieceIntake({
     info,
     picker,
-    storage: { allocatorOf: () => undefined } as unknown as Storage,
+    storage: { placed: () => ({}) } as unknown as Storage,
     filler: {} as PieceFiller,
     judge: new Judge(() => 0),
     sha1,

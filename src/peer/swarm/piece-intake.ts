@@ -12,7 +12,7 @@ import type { PieceFiller } from './piece-filler.ts';
 export interface PieceIntakeOptions {
   readonly info: TorrentInfo;
   readonly picker: PiecePicker;
-  readonly storage: Pick<Storage, 'put' | 'allocatorOf'>;
+  readonly storage: Pick<Storage, 'of' | 'placed'>;
   readonly filler: Pick<PieceFiller, 'recipeOf' | 'fill' | 'judged'>;
   readonly judge: Judge;
   /** The info-hash, 40 digits. */
@@ -58,7 +58,8 @@ export class PieceIntake {
   /** Returns the buffer of an unfinished piece, or undefined if there is none. */
   bufferOf(piece: number): Uint8Array | undefined {
     const { storage, sha1 } = this.#options;
-    const buffer = this.#byPiece.get(piece) ?? this.#buffers.take(storage.allocatorOf(sha1)) ?? this.#takeGivenUp();
+    const buffer =
+      this.#byPiece.get(piece) ?? this.#buffers.take(storage.placed(sha1).allocator) ?? this.#takeGivenUp();
     if (buffer) this.#byPiece.set(piece, buffer);
     return buffer;
   }
@@ -111,7 +112,7 @@ export class PieceIntake {
         else unfilled.push({ piece, result: 'unfilled', faults: [] });
       }
       if (filled.length === 0) return unfilled;
-      const areRight = await storage.put(sha1, filled, isReadSoon());
+      const areRight = await storage.of(sha1).write(filled, isReadSoon());
       return unfilled.concat(filled.map((each, index) => this.#judge(each, areRight[index])));
     } finally {
       for (const { buffer } of pieces) if (buffer) this.#buffers.giveBack(buffer);

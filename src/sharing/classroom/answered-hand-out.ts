@@ -32,7 +32,7 @@ export async function answerIn(
   if (!receipt?.handOut) return undefined;
   const { handOut, machine } = receipt;
   const received = storedVersion(dataFolder, sha1!);
-  const sent = received && (await peer.manager.storage.manifestBytes(content.sha1));
+  const sent = received && (await peer.manager.storage.of(content.sha1).manifestBytes());
   // A file that was left out may be the only new one.
   if (!sent || !content.download || content.download.info.withheld) return { handOut, machine, isUnchanged: false };
   const { clock } = peer.scope;

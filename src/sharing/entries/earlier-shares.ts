@@ -40,7 +40,7 @@ export async function removeEarlier({ torrent, content, version }: NewShare, pee
   for (const other of manager.contents
     .sharedFrom(join(torrent.folder, content.name!))
     .filter((each) => each !== content)) {
-    const manifest = () => manager.storage.manifestBytes(other.sha1);
+    const manifest = () => manager.storage.of(other.sha1).manifestBytes();
     // Each class has another key.
     const isSameAudience = hasKeyOf(other, version) || Boolean(other.sent && content.sent);
     if (isSameAudience || !(await hasSameFiles(other.download!.info, manifest, torrent, peer))) replaced.push(other);

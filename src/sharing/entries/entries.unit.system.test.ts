@@ -3,7 +3,7 @@ import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { EntryTable } from '../../peer/store/entry-table.ts';
-import { Storage } from '../../peer/store/storage.ts';
+import { PlacedContent } from '../../peer/store/placed-content.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { lessonUsers } from '../update/testing/lesson-users.ts';
 
@@ -89,7 +89,9 @@ test('a share stays as it was if its bytes cannot be shared from another path', 
   const { id, folder } = await teacher.peer.status(await teacher.publish({ task: 'one' }));
   const copy = join(teacher.downloads, 'copy/lesson');
   cpSync(teacher.lesson, copy, { recursive: true });
-  t.mock.method(Storage.prototype, 'open').mock.mockImplementationOnce(() => Promise.reject(new Error('disk full')));
+  t.mock
+    .method(PlacedContent.prototype, 'open')
+    .mock.mockImplementationOnce(() => Promise.reject(new Error('disk full')));
   await assert.rejects(teacher.peer.share(copy), /disk full/);
   assert.partialDeepStrictEqual(teacher.peer.contents, [{ id, folder }]);
 });

@@ -4,6 +4,7 @@ import type { Discovery } from '../../peer/discovery/discovery.ts';
 import type { OwnData } from '../../peer/disk/tree/own-data.ts';
 import type { HashMemory } from '../../peer/store/create-torrent/hash-memory.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import type { Updates } from '../update/updates.ts';
 import type { Publisher } from '../versions/publisher.ts';
 import type { PathKeys } from '../versions/signing/path-keys.ts';
 import type { VersionNetwork } from '../versions/version-network.ts';
@@ -15,6 +16,7 @@ export interface PathParts {
   readonly discovery: Pick<Discovery, 'networks' | 'cluster'>;
   readonly manager: DownloadManager;
   readonly contents: ContentList;
+  readonly updates: Updates;
   readonly versions: VersionNetwork;
   readonly keys: PathKeys | undefined;
   readonly publisher: Publisher | undefined;

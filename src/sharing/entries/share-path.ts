@@ -231,7 +231,7 @@ async function publishVersion(
     throw changedMeanwhile(path);
   }
   // A download keeps the manifest of its publisher, and another path keeps its own.
-  if (!isNew && content.sharedPath === hashed.path) await manager.storage.saveManifest(sha1, manifest);
+  if (!isNew && content.sharedPath === hashed.path) await manager.storage.of(sha1).saveManifest(manifest);
   if (how === 'known' && content.download?.isShared === false) await manager.storage.keepAsOriginals(sha1);
   if (version && how !== 'twin') publisher?.publish(hashed, version, content);
   peer.adopt(content);

@@ -97,7 +97,7 @@ export class Twins {
     const { storage } = this.#parts.manager;
     await this.add(sharedPath!, sha1, {
       metainfo: wanted.metainfo!,
-      manifest: await storage.manifestBytes(sha1),
+      manifest: await storage.of(sha1).manifestBytes(),
       version,
       follows: (await storage.recordAt(place!))?.follows,
       sharedMs: sharedAt!,

@@ -132,7 +132,7 @@ export class VersionedPath {
     const record = await this.requireDisks();
     if (record?.isShared || manager.contents.sharedFrom(this.path).length > 0) throw sharedError(this.path);
     const begun = record ? undefined : this.#entry.saved?.update;
-    await manager.storage.requireUpdatable(this.place, isAtomic, begun?.mounts ?? []);
+    await this.#parts.updates.requireUpdatable(this.place, isAtomic, begun?.mounts ?? []);
     return record;
   }
 
@@ -231,8 +231,8 @@ export class VersionedPath {
     const { storage } = this.#parts.manager;
     const isInUse = this.#state.name !== 'idle' || (await storage.recordAt(this.place)) !== undefined;
     if (isInUse || !(await this.#hasHiddenFolder())) return;
-    const stage = await storage.stage(this.place, async () => {});
-    await storage.deleteReplaced(this.place).finally(() => stage.release('all'));
+    const stage = await this.#parts.updates.stage(this.place, async () => {});
+    await this.#parts.updates.deleteReplaced(this.place).finally(() => stage.release('all'));
   }
 
   /** Waits for a switch under way. Staged files stay for the next run. */
@@ -364,9 +364,9 @@ export class VersionedPath {
    * @param waiting a content that opens its files only after this. It stays, even if the switch is to its sha1
    */
   async #lock(job: UpdateJob, waiting?: string): Promise<Stage> {
-    const { manager, contents, unreported } = this.#parts;
+    const { contents, unreported } = this.#parts;
     await this.requireDisks();
-    const stage = await manager.storage.stage(this.place, async (sha1, mayReturn) => {
+    const stage = await this.#parts.updates.stage(this.place, async (sha1, mayReturn) => {
       const content = this.#listed(sha1);
       if (!content || (sha1 === waiting && !content.download)) return;
       await contents.retire(content, mayReturn);

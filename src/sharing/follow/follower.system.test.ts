@@ -4,7 +4,7 @@ import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'nod
 import { type TestContext, test } from 'node:test';
 import { hasBatchedCalls } from '../../net/platform.ts';
 import { HurriedClock } from '../../peer/discovery/testing/hurried-clock.ts';
-import { PlacedContents } from '../../peer/store/placed-content.ts';
+import { PlacedContent } from '../../peer/store/placed-content.ts';
 import { CachedFiles } from '../../peer/store/reading/cached-files.ts';
 import { Reading } from '../../peer/store/reading/reading.ts';
 import { Download } from '../../peer/swarm/download.ts';
@@ -86,11 +86,11 @@ test('answers a read that meets the switch without the reading thread', { skip: 
   const slowRead = t.mock.method(Reading.prototype, 'read');
   const into = new Uint8Array(new SharedArrayBuffer(8));
   let reading: Promise<void> | undefined;
-  const { takeOver } = PlacedContents.prototype;
+  const { takeOver } = PlacedContent.prototype;
   t.mock.method(
-    PlacedContents.prototype,
+    PlacedContent.prototype,
     'takeOver',
-    function (this: PlacedContents, ...what: Parameters<typeof takeOver>) {
+    function (this: PlacedContent, ...what: Parameters<typeof takeOver>) {
       const downloads = states.mock.calls.map((call) => call.this as Download);
       const download = downloads.find(({ sha1, isShared }) => sha1 === what[0].sha1 && !isShared)!;
       const { offset } = [...download.info.files].find(({ path }) => path.at(-1) === 'task')!;

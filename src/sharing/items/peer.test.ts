@@ -8,7 +8,7 @@ import { encode } from '../../bittorrent/bencode.ts';
 import { TcpPeerTransport } from '../../peer/base/transport/tcp-peer-transport.ts';
 import { DownloadManager } from '../../peer/content/download-manager.ts';
 import { sha1 } from '../../peer/store/local-metainfo.ts';
-import { Storage } from '../../peer/store/storage.ts';
+import { PlacedContent } from '../../peer/store/placed-content.ts';
 import { inProcessScope } from '../../peer/store/testing/in-process-machine.ts';
 import { MetadataPeer } from '../../peer/swarm/testing/test-metadata-peer.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
@@ -119,7 +119,7 @@ describe('A peer', () => {
       writeFileSync(path, 'bytes');
       const { content } = await peer.paths.share(path);
       const verdict = Promise.withResolvers<boolean>();
-      t.mock.method(Storage.prototype, 'check', () => verdict.promise);
+      t.mock.method(PlacedContent.prototype, 'check', () => verdict.promise);
       const checked = content.recheck();
       await waitFor('the check to begin', () => content.state === 'checking');
       const waits = t.mock.method(content.download!, 'settled');
@@ -149,7 +149,7 @@ describe('A peer', () => {
     writeFileSync(path, 'bytes');
     const { content } = await peer.paths.share(path);
     const verdict = Promise.withResolvers<boolean>();
-    t.mock.method(Storage.prototype, 'check', () => verdict.promise);
+    t.mock.method(PlacedContent.prototype, 'check', () => verdict.promise);
     const checked = content.recheck();
     const waits = t.mock.method(content.download!, 'settled');
     const cancel = new AbortController();

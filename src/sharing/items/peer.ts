@@ -11,6 +11,7 @@ import { mdnsMeeting } from '../machines/meetings/mdns-meeting.ts';
 import type { MachineDiscovery } from '../machines/meetings/meeting.ts';
 import { trackerMeeting } from '../machines/meetings/tracker-meeting.ts';
 import { Paths } from '../paths/paths.ts';
+import { Updates } from '../update/updates.ts';
 import { Publisher, type PublisherWarning } from '../versions/publisher.ts';
 import type { PathKeys } from '../versions/signing/path-keys.ts';
 import { publicationsOf } from '../versions/signing/publications.ts';
@@ -43,6 +44,7 @@ export class Peer {
   readonly contents: ContentList;
   readonly machineDiscovery: MachineDiscovery;
   readonly versions: VersionNetwork;
+  readonly updates: Updates;
   readonly paths: Paths;
   /** See `PeerOptions.pathKeys`. */
   readonly keys: PathKeys | undefined;
@@ -97,7 +99,8 @@ export class Peer {
     network.onMoved(() => versions.moved());
     const publisher = keys && new Publisher(keys, versions, (warning) => this.#warnings.emit(warning));
     const parts = { discovery, manager, contents, versions, keys, publisher, hashes, own, privateFiles, scope };
-    this.paths = new Paths(parts, remembers);
+    this.updates = new Updates(manager.storage, scope);
+    this.paths = new Paths({ ...parts, updates: this.updates }, remembers);
   }
 
   get port(): number {

@@ -6,6 +6,7 @@ import { PlannedFiles } from '../../peer/store/planned-files.ts';
 import type { PlannedFile } from '../../peer/store/storage-messages.ts';
 import { PeerError } from '../base/peer-error.ts';
 import { PlacedEntry } from '../entries/entry.ts';
+import type { UpdateFileKind } from '../update/switch/removal-calls.ts';
 import type { WebDownloads } from './get/web-downloads.ts';
 import type { Peer } from './peer.ts';
 
@@ -15,7 +16,7 @@ export interface RemovalPlan {
   readonly id: string;
   /** Null if the item has no place on the disk yet. */
   readonly folder: string | null;
-  readonly deleted: readonly Omit<PlannedFile, 'stamp'>[];
+  readonly deleted: readonly Omit<PlannedFile<UpdateFileKind>, 'stamp'>[];
   /** The item's other files. Empty if nothing is deleted, because then all of them stay. */
   readonly kept: readonly string[];
 }
@@ -38,7 +39,7 @@ export async function planRemoval(leaving: Leaving): Promise<RemovalPlan> {
   const { place, next, present } = entry;
   const endsUpdate = next !== undefined && sha1s.some((sha1) => sha1 === next || sha1 === present);
   const repaired = next === present ? next : undefined;
-  const stored = await peer.manager.storage.planRemoval({ place, sha1s, endsUpdate, sha1: repaired });
+  const stored = await peer.updates.planRemoval({ place, sha1s, sha1: repaired }, endsUpdate);
   const files = [...stored.deleted, ...fetchedFiles(leaving)];
   const inside = (path: string): string => relative(place.folder, path).replaceAll(sep, '/');
   // The store cannot tell the copy of a URL's file from that of an upload.
@@ -78,7 +79,7 @@ function fetchedFiles({ web, sha1s }: Leaving): PlannedFile[] {
   return planned.all;
 }
 
-function idOf(files: readonly PlannedFile[]): string {
+function idOf(files: readonly PlannedFile<UpdateFileKind>[]): string {
   const hash = createHash('sha256');
   for (const { path, stamp } of files) hash.update(`${path}\0${stamp}\0`);
   return hash.digest('hex');

@@ -43,7 +43,7 @@ export async function surveyPath(path: string, options: PathSurveyOptions, parts
   const source = await findSource(path, { ...options, scope, own, mayExcludeAll: withExcluded });
   const all = withExcluded ? await withExcludedFiles(path, source, { ...options, scope, own }) : undefined;
   const earlierInfo = source.files.table.length > 0 ? earlier?.download?.info : undefined;
-  const stored = earlierInfo && (await manager.storage.manifestBytes(earlier!.sha1));
+  const stored = earlierInfo && (await manager.storage.of(earlier!.sha1).manifestBytes());
   if (!stored) return { source, all };
   const { metainfo, manifest } = await makeTorrent(path, { source, scope, signal, memory: hashes });
   const before = await inSlices(readManifest(stored, earlierInfo), scope.clock);

@@ -7,13 +7,15 @@ import { ContentList } from '../../peer/content/content-list.ts';
 import { DownloadManager } from '../../peer/content/download-manager.ts';
 import { PeerContent } from '../../peer/content/peer-content.ts';
 import { Discovery } from '../../peer/discovery/discovery.ts';
-import { PlacedContents } from '../../peer/store/placed-content.ts';
+import { PlacedContent } from '../../peer/store/placed-content.ts';
 import { Storage } from '../../peer/store/storage.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { PlacedEntry } from '../entries/entry.ts';
 import { VersionedPath } from '../entries/versioned-path.ts';
 import { Stage } from './stage/stage.ts';
+import { StagedContent } from './stage/staged-content.ts';
 import { lessonUsers } from './testing/lesson-users.ts';
+import { Updates } from './updates.ts';
 
 const UPDATE = { update: true };
 const ENDS = {
@@ -118,12 +120,14 @@ test('an update leaves nothing of the pieces that the download before it was abo
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const arrived = Promise.withResolvers();
   const paused = nextCall(t, PeerContent.prototype, 'setReplaced');
-  const { put } = Storage.prototype;
-  t.mock.method(Storage.prototype, 'put', async function (...values) {
+  const callingStore = watchStores(t);
+  const { write } = PlacedContent.prototype;
+  t.mock.method(PlacedContent.prototype, 'write', async function (...values) {
+    const storage = callingStore();
     arrived.resolve();
     await paused;
-    await twoAnswers(() => this.contents());
-    return await put.apply(this, values);
+    await twoAnswers(() => storage.contents());
+    return await write.apply(this, values);
   });
   await student.start(await teacher.publish({ 'old/file': 'one' }), teacher);
   await arrived.promise;
@@ -256,12 +260,12 @@ test('a switch succeeds although the old version was being checked, and cannot s
   const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher);
-  const { finish } = Storage.prototype;
-  t.mock.method(Storage.prototype, 'finish', async function (...values) {
-    if (this.staged(values[0])) {
-      await this.doubtAll(sha1);
-      await this.check(sha1, 0);
-    }
+  const { finish } = StagedContent.prototype;
+  const callingStore = watchStores(t);
+  t.mock.method(StagedContent.prototype, 'finish', async function (...values) {
+    const old = callingStore().of(sha1);
+    await old.doubtAll();
+    await old.check(0);
     return await finish.apply(this, values);
   });
   await student.get(await teacher.publish({ task: 'a longer one' }), teacher, UPDATE);
@@ -274,7 +278,7 @@ for (const call of ['requireUpdatable', 'stage']) {
     const [teacher, student] = await Promise.all([machine(), machine()]);
     await student.get(await teacher.publish({ task: 'one' }), teacher, { saveAs: 'mine' });
     const { sha1 } = await student.start(await torrentOf(teacher, 'two'), undefined, { ...UPDATE, saveAs: 'mine' });
-    const { mock: fault } = t.mock.method(Storage.prototype, call, diskFull);
+    const { mock: fault } = t.mock.method(Updates.prototype, call, diskFull);
     for (const start of ['first', 'second']) {
       await student.restart();
       assert.partialDeepStrictEqual(await student.peer.status(sha1), { state: 'paused', reason: 'disk full' }, start);
@@ -295,7 +299,7 @@ test('an update that has failed at a start never undoes a later one', async (t) 
   const [teacher, student] = await Promise.all([machine(), machine()]);
   await student.get(await teacher.publish({ task: 'one' }), teacher);
   await student.start(await torrentOf(teacher, 'two'), undefined, UPDATE);
-  const { mock: fault } = t.mock.method(Storage.prototype, 'stage', diskFull);
+  const { mock: fault } = t.mock.method(Updates.prototype, 'stage', diskFull);
   await student.restart();
   fault.restore();
   const { sha1 } = await student.get(await teacher.publish({ task: 'three' }), teacher, UPDATE);
@@ -321,7 +325,7 @@ test('an update by its sha1 stays listed while it finishes an interrupted switch
   const [teacher, student] = await Promise.all([machine(), machine()]);
   await student.get(await teacher.publish({ task: 'one' }), teacher);
   const sha1 = await teacher.publish({ task: 'two' });
-  const { mock: fault } = t.mock.method(PlacedContents.prototype, 'takeOver', diskFull);
+  const { mock: fault } = t.mock.method(PlacedContent.prototype, 'takeOver', diskFull);
   await assert.rejects(student.get(sha1, teacher, UPDATE), /disk full/);
   await student.peer.remove(sha1);
   fault.restore();
@@ -384,6 +388,12 @@ async function diskFull() {
 
 async function torrentOf(teacher, task) {
   return { bytes: await teacher.peer.torrent(await teacher.publish({ task })), called: task };
+}
+
+/** Returns a function that tells which store has last returned the storage of a content. */
+function watchStores(t) {
+  const { mock } = t.mock.method(Storage.prototype, 'of');
+  return () => mock.calls.at(-1).this;
 }
 
 /** Collects the reasons for which downloads are paused. */

@@ -20,7 +20,7 @@ async function stage(t: TestContext) {
   t.after(() => peer.close());
   const share = async () => {
     const { content, replaced } = await peer.paths.share(path);
-    const manifest = parseManifest((await storage.manifestBytes(content.sha1))!, content.download!.info);
+    const manifest = parseManifest((await storage.of(content.sha1).manifestBytes())!, content.download!.info);
     return { sha1: content.sha1, replaced, manifest };
   };
   return { path, storage, share };
@@ -51,5 +51,5 @@ test('a version in which a file was only renamed replaces the earlier one', asyn
   const { sha1 } = await share();
   renameSync(join(path, 'task'), join(path, 'exercise'));
   assert.deepEqual((await share()).replaced, [sha1]);
-  assert.equal(await storage.manifestBytes(sha1), undefined);
+  assert.equal(await storage.of(sha1).manifestBytes(), undefined);
 });

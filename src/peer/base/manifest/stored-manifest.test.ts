@@ -18,20 +18,20 @@ test('a manifest is checked, replaced, kept across restarts, and removed with it
   t.after(() => storage.close());
   const heard: string[][] = [];
   storage.listen({ manifestSaved: (...news) => heard.push(news) });
-  const opened = await storage.open({ ...content, manifest: manifest.bytes }, info.pieceCount);
+  const opened = await storage.of(content.sha1).open({ ...content, manifest: manifest.bytes }, info.pieceCount);
   assert.equal(opened.manifestHash, manifestHash(manifest.bytes));
 
-  await assert.rejects(storage.saveManifest(sha1, testManifest({ a: 'two' }).manifest.bytes), {
+  await assert.rejects(storage.of(sha1).saveManifest(testManifest({ a: 'two' }).manifest.bytes), {
     code: 'OTHER_TORRENT',
   });
-  assert.deepEqual(await storage.manifestBytes(sha1), manifest.bytes);
-  await storage.saveManifest(sha1, later);
+  assert.deepEqual(await storage.of(sha1).manifestBytes(), manifest.bytes);
+  await storage.of(sha1).saveManifest(later);
   assert.deepEqual(heard, [[sha1, manifestHash(later)]]);
 
   await storage.close();
   storage = new Storage(dataFolder, inProcessScope());
-  assert.deepEqual(await storage.manifestBytes(sha1), later);
-  assert.equal((await storage.open(content, info.pieceCount)).manifestHash, manifestHash(later));
+  assert.deepEqual(await storage.of(sha1).manifestBytes(), later);
+  assert.equal((await storage.of(content.sha1).open(content, info.pieceCount)).manifestHash, manifestHash(later));
   await storage.remove(sha1, false);
-  assert.equal(await storage.manifestBytes(sha1), undefined);
+  assert.equal(await storage.of(sha1).manifestBytes(), undefined);
 });

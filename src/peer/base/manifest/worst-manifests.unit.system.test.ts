@@ -74,7 +74,7 @@ test('the store serves other contents while it applies a tree, keeps the order f
   await copy.put();
   const order: string[] = [];
   await Promise.all([
-    copy.storage.finish(copy.sha1, true),
+    copy.storage.of(copy.sha1).finish(true),
     copy.storage.storedVersion(copy.sha1).then(() => order.push(`same, ${copy.reports.length} applied`)),
     copy.storage.storedVersion('0'.repeat(40)).then(() => order.push(`other, ${copy.reports.length} applied`)),
   ]);

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { PeerDatabase } from '../database.ts';
 import { KillableDownload, PIECE } from '../testing/test-download.ts';
+import { writePiece } from '../testing/write-pieces.ts';
 
 /** Chunk 1 lies in both files. */
 const FILES = [
@@ -116,7 +117,7 @@ describe('An edit that a check finds while the database fails', () => {
 describe('A part with bytes of a chunk that has no row', () => {
   function begun(t) {
     const download = new KillableDownload(t, FILES);
-    download.store.put(3, download.content.piece(3));
+    writePiece(download.store, 3, download.content.piece(3));
     download.store.close();
     writeFileSync(download.pathOf('content/b'), download.content.piece(1).subarray(100), { flag: 'r+' });
     return download;

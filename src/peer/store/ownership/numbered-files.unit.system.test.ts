@@ -15,6 +15,7 @@ import {
   type WrittenFile,
 } from '../../disk/file-layer.ts';
 import { KillableDownload, PIECE } from '../testing/test-download.ts';
+import { writePiece } from '../testing/write-pieces.ts';
 
 /** A disk without times of birth, at its worst: a new file gets the number of the former one at its path. */
 class NumberedFiles extends DiskFiles {
@@ -55,7 +56,7 @@ function begin(t: TestContext, pieces: readonly number[]): { download: KillableD
   const disk = new NumberedFiles({ folder: temporaryFolder() });
   const download = new KillableDownload(t, FILES, PIECE, false, disk);
   download.store.claim();
-  for (const piece of pieces) download.store.put(piece, download.content.piece(piece));
+  for (const piece of pieces) writePiece(download.store, piece, download.content.piece(piece));
   return { download, disk };
 }
 
@@ -161,7 +162,7 @@ describe('On a disk that numbers its files anew', () => {
     writeFileSync(path, readFileSync(path).fill(0, 2 * PIECE + 4_000));
     disk.mount++;
     download.restart();
-    download.store.put(1, download.content.piece(1));
+    writePiece(download.store, 1, download.content.piece(1));
     download.putAll();
     download.assertComplete();
   });
@@ -181,7 +182,7 @@ describe('On a disk that numbers its files anew', () => {
       const { download, disk } = begin(t, [0, 2, 5]);
       if (isRenumbered) disk.mount++;
       else touch(download, 'content/a');
-      download.store.put(1, download.content.piece(1));
+      writePiece(download.store, 1, download.content.piece(1));
       download.store.claim();
       download.putAll();
       download.checkChanged();
@@ -196,7 +197,7 @@ describe('On a disk that numbers its files anew', () => {
       const mine = Buffer.alloc(5 * PIECE, 'x');
       download.replace('content/a', mine);
       touch(download, 'content/a');
-      if (next === 'put') assert.throws(() => download.store.put(1, download.content.piece(1)), FileError);
+      if (next === 'put') assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), FileError);
       assert.throws(() => download.store.claim(), { code: 'FILE_EXISTS' });
       assert.ok(!download.store.deletable().includes(1));
       assert.ok(readFileSync(download.pathOf('content/a')).equals(mine));
@@ -216,7 +217,7 @@ describe('On a disk that numbers its files anew', () => {
     download.write('content/mine', 'x');
     download.restart();
     assert.throws(() => download.store.claim(), { code: 'FOLDER_EXISTS' });
-    download.store.put(2, download.content.piece(2));
+    writePiece(download.store, 2, download.content.piece(2));
     assert.throws(() => download.store.claim(), { code: 'FOLDER_EXISTS' });
   });
 

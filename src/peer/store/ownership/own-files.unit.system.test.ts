@@ -11,6 +11,7 @@ import { FileError } from '../../disk/file-layer.ts';
 import type { PeerDatabase } from '../database.ts';
 import { noteFormerFiles } from '../migrations/former-files.ts';
 import { KillableDownload, PIECE } from '../testing/test-download.ts';
+import { writePiece } from '../testing/write-pieces.ts';
 
 const single = (length: number): SourceFile[] => [{ path: [], length }];
 const inTheWay = (path: string) => (error: unknown) =>
@@ -32,7 +33,7 @@ describe("A user's file", () => {
       download.restart();
       const before = statSync(path, { bigint: true });
       assert.throws(() => download.store.claim(), inTheWay('content'), what);
-      assert.throws(() => download.store.put(0, download.content.piece(0)), inTheWay('content'), what);
+      assert.throws(() => writePiece(download.store, 0, download.content.piece(0)), inTheWay('content'), what);
       download.store.close();
       const after = statSync(path, { bigint: true });
       assert.deepEqual([after.ino, after.size, after.mtimeNs], [before.ino, before.size, before.mtimeNs], what);
@@ -85,7 +86,7 @@ describe("A user's file", () => {
       download.restart();
       assert.ok(download.store.have.count > 0);
       assert.throws(() => download.store.claim(), inTheWay('content/data'));
-      assert.throws(() => download.store.put(1, download.content.piece(1)), inTheWay('content/data'));
+      assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), inTheWay('content/data'));
       assert.ok(readFileSync(path).equals(mine));
     }
   });
@@ -118,7 +119,7 @@ describe("A user's file", () => {
       if (!isWanted) unwanted.add(1);
       download.store.choose(unwanted);
       download.store.claim();
-      assert.throws(() => download.store.put(1, download.content.piece(1)), {
+      assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), {
         code: isWanted ? 'FILE_EXISTS' : 'FOLDER_EXISTS',
         path: 'content/b',
       });
@@ -175,7 +176,7 @@ describe("A user's file", () => {
     download.restart();
     download.store.claim(true);
     download.store.claim(true);
-    download.store.put(0, download.content.piece(0));
+    writePiece(download.store, 0, download.content.piece(0));
     download.store.flush();
     assert.equal(readFileSync(path, 'utf8'), 'my own notes');
     download.putAll();
@@ -197,7 +198,7 @@ describe("A user's file", () => {
         () => download.store.claim(overwrite),
         (error) => error instanceof FileError && error.code === 'FOLDER_EXISTS' && error.path === 'content/other',
       );
-      assert.throws(() => download.store.put(1, download.content.piece(1)), inTheWay('content/other'));
+      assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), inTheWay('content/other'));
     }
     // The user first allows replacing it, and then changes the choice.
     download.store.choose(new Bitfield(2));
@@ -234,7 +235,7 @@ describe("A user's file", () => {
     for (const piece of [0, 2, 3]) download.store.checked(piece, true);
     download.store.checked(1, false);
     download.store.claim();
-    assert.throws(() => download.store.put(1, download.content.piece(1)), /was changed since/);
+    assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), /was changed since/);
     assert.ok(readFileSync(path).equals(edited));
   });
 });
@@ -245,7 +246,7 @@ describe('A file that this peer created', () => {
       { path: ['a'], length: 100 },
       { path: ['b'], length: 2 * PIECE },
     ]);
-    download.store.put(1, download.content.piece(1));
+    writePiece(download.store, 1, download.content.piece(1));
     download.restart();
     download.store.claim();
     download.putAll();
@@ -322,7 +323,7 @@ describe('A file that this peer created', () => {
     download.restart();
     for (let run = 0; run < 3; run++) {
       download.store.claim();
-      assert.throws(() => download.store.put(1, download.content.piece(1)), inTheWay('content/b'));
+      assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), inTheWay('content/b'));
       download.store.close();
       download.restart();
     }
@@ -331,7 +332,7 @@ describe('A file that this peer created', () => {
 
   it('is completed after its times have changed, even if edits are kept', (t) => {
     const download = new KillableDownload(t, single(4 * PIECE));
-    download.store.put(0, download.content.piece(0));
+    writePiece(download.store, 0, download.content.piece(0));
     download.store.close();
     utimesSync(download.pathOf('content'), new Date(), new Date());
     download.restart();
@@ -357,12 +358,12 @@ describe('A file that this peer created', () => {
 
   it('belongs to the user once the user replaces it, even during the download', (t) => {
     const download = new KillableDownload(t, single(2 * PIECE));
-    download.store.put(0, download.content.piece(0));
+    writePiece(download.store, 0, download.content.piece(0));
     const mine = Buffer.alloc(2 * PIECE, 'x');
     download.replace('content', mine);
     // The store no longer has the file open.
     download.closeFiles();
-    assert.throws(() => download.store.put(1, download.content.piece(1)), FileError);
+    assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), FileError);
     assert.ok(readFileSync(download.pathOf('content')).equals(mine));
   });
 
@@ -381,7 +382,7 @@ describe('A file that this peer created', () => {
     unfinished.options = { isSequential: true };
     unfinished.restart();
     unfinished.options = {};
-    unfinished.store.put(1, unfinished.content.piece(1));
+    writePiece(unfinished.store, 1, unfinished.content.piece(1));
     unfinished.forgetOwners();
     unfinished.restart(former(unfinished));
     unfinished.store.claim();
@@ -393,7 +394,7 @@ describe('A file that this peer created', () => {
     complete.forgetOwners();
     complete.write('content/b', 'my own notes');
     complete.restart(former(complete));
-    assert.throws(() => complete.store.put(1, complete.content.piece(1)), inTheWay('content/b'));
+    assert.throws(() => writePiece(complete.store, 1, complete.content.piece(1)), inTheWay('content/b'));
   });
 });
 
@@ -468,7 +469,7 @@ describe('Hidden files of a content', () => {
   it('are written to a folder that this download created', (t) => {
     const download = new KillableDownload(t, files);
     download.store.claim();
-    download.store.put(1, download.content.piece(1));
+    writePiece(download.store, 1, download.content.piece(1));
     download.restart();
     download.store.claim();
     download.putAll();

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Bitfield } from '../../base/bitfield.ts';
 import { KillableDownload, PIECE } from '../testing/test-download.ts';
+import { writePiece } from '../testing/write-pieces.ts';
 
 /** The user's file lies within one chunk, in two, or also has one for itself. */
 const LENGTHS = [50, 200, 2 * PIECE];
@@ -48,7 +49,7 @@ describe("A user's file with the right bytes", () => {
           download.restart();
           const before = stateOf(path);
           download.store.claim();
-          download.store.put(0, download.content.piece(0));
+          writePiece(download.store, 0, download.content.piece(0));
           interrupt(download);
           download.store.claim();
           download.putAll();
@@ -89,9 +90,9 @@ describe("A user's file with the right bytes", () => {
   it('no longer counts if the user edits the part that was compared', (t) => {
     const { download } = withUsersFile(t, 200);
     download.store.claim();
-    download.store.put(0, download.content.piece(0));
+    writePiece(download.store, 0, download.content.piece(0));
     download.write('content/mine', Buffer.from(download.content.file(1)).fill('x', 0, 10));
-    download.store.put(1, download.content.piece(1));
+    writePiece(download.store, 1, download.content.piece(1));
     download.store.flush();
     download.checkChanged();
     assert.ok(!download.store.have.has(0));

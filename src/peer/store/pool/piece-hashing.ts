@@ -3,7 +3,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { sentBytes } from '../../base/zeros.ts';
 import { passInfo } from '../content-info.ts';
 import { hashOfPiece } from '../piece-hash.ts';
-import { type ArrivedPiece, notOpen, type PlacedContent, toStoreError } from '../storage-messages.ts';
+import { type ArrivedPiece, type ContentLocation, notOpen, toStoreError } from '../storage-messages.ts';
 import { Batches } from './batches.ts';
 import type { PieceToVerify } from './piece-calls.ts';
 import { poolOf, type Spread, type Thread, withLease } from './thread-pool.ts';
@@ -16,7 +16,7 @@ const VERIFYING: Spread = { leases: 3, threads: (most) => Math.max(1, most - 1) 
 const CHECKING: Spread = { leases: 2, threads: (most) => most };
 
 interface CheckedContent {
-  readonly content: PlacedContent;
+  readonly content: ContentLocation;
   /** Its name on the threads, which may serve several stores with the same content. */
   readonly number: number;
   /** Those that have opened it. */
@@ -37,7 +37,7 @@ export class PieceHashing {
   }
 
   /** Registers a content. Its pieces can be checked only after this. */
-  open(content: PlacedContent): void {
+  open(content: ContentLocation): void {
     void this.closeContent(content.sha1).catch(() => {});
     this.#contents.set(content.sha1, { content, number: poolOf(this.#scope).newNumber(), threads: new Set() });
   }

@@ -7,23 +7,29 @@ const WORK = {
     ...(await import('../create-torrent/hashing-calls.ts')).hashingCalls(scope),
   }),
   earlier: async (scope: Scope) => (await import('../reuse/earlier-calls.ts')).earlierCalls(scope),
-  stage: async (scope: Scope) => (await import('../../../sharing/update/stage/stage-calls.ts')).stageCalls(scope),
 };
 
 export type WorkKind = keyof typeof WORK;
 export type CallsOf<Kind extends WorkKind> = Awaited<ReturnType<(typeof WORK)[Kind]>>;
 
+/** By kind of work: loads its code, and returns its calls. */
+type Loaders = Readonly<Record<string, (scope: Scope) => Promise<object>>>;
+
 export interface PoolCalls {
-  load(kind: WorkKind): void;
-  run(kind: WorkKind, name: string, ...values: unknown[]): unknown;
+  load(kind: string): void;
+  run(kind: string, name: string, ...values: unknown[]): unknown;
 }
 
-/** Returns what a thread of the pool offers. It loads the code for a kind of work when it first gets some. */
-export function poolCalls(scope: Scope): PoolCalls {
-  const loaded: Partial<Record<WorkKind, Promise<object>>> = {};
+/**
+ * Returns what a thread of the pool offers. It loads the code for a kind of work when it first gets some.
+ * @param supplied the work of a higher layer; see `ThreadPool.extend`
+ */
+export function poolCalls(scope: Scope, supplied: Loaders = {}): PoolCalls {
+  const loaders: Loaders = { ...WORK, ...supplied };
+  const loaded: Record<string, Promise<object>> = {};
 
-  function load(kind: WorkKind): Promise<object> {
-    loaded[kind] ??= WORK[kind](scope);
+  function load(kind: string): Promise<object> {
+    loaded[kind] ??= loaders[kind](scope);
     return loaded[kind];
   }
 

@@ -7,7 +7,7 @@ import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import { toStoreError } from '../storage-messages.ts';
 import type { CallsOf, PoolCalls, WorkKind } from './pool-calls.ts';
 
-// The threads of a machine that hash, scan, reuse and stage. A thread has one kind of work at a time, so that no piece
+// The threads of a machine that hash, scan and reuse. A thread has one kind of work at a time, so that no piece
 // waits behind a scan or a slow disk. An idle one takes any kind, does not keep the process alive, and ends after a
 // while.
 
@@ -20,18 +20,35 @@ export const IDLE_AFTER_TORRENT_MS = 500;
 /** Once a thread was needed again this soon after its end, torrents come in a series, and threads wait this long. */
 export const IDLE_IN_SERIES_MS = 5_000;
 
+export interface WorkTraits {
+  /** An idle thread takes no other work, because it keeps parsed torrents for the next version. */
+  readonly keepsTorrents?: boolean;
+  /** See `isBusy` of `ThreadCalls`. It applies to a thread that is started for this work. */
+  readonly isBusy?: boolean;
+}
+
+/** The entry file of a thread, and the kinds of work that it offers. */
+export interface ThreadProgram {
+  readonly entry: URL;
+  readonly kinds: Readonly<Record<string, WorkTraits>>;
+}
+
+const CLIENT_KINDS: Record<WorkKind, WorkTraits> = { pieces: {}, torrents: {}, earlier: { keepsTorrents: true } };
+
 /** The right to call a thread. The thread keeps its state at least until `release`. */
-export interface Lease<Kind extends WorkKind> {
+export interface LeaseOf<Calls> {
   /** The same for all leases of one thread. */
   readonly thread: Thread;
   /** @throws {StoreError} */
-  call<Name extends keyof CallsOf<Kind> & string>(
+  call<Name extends keyof Calls & string>(
     name: Name,
-    ...values: ParametersOf<CallsOf<Kind>[Name]>
-  ): Promise<Awaited<ResultOf<CallsOf<Kind>[Name]>>>;
+    ...values: ParametersOf<Calls[Name]>
+  ): Promise<Awaited<ResultOf<Calls[Name]>>>;
   /** Calls under way still get their answers, and later ones fail. May be called more than once. */
   release(): void;
 }
+
+export type Lease<Kind extends WorkKind> = LeaseOf<CallsOf<Kind>>;
 
 /** Another thread joins the work when each one has `leases`, until there are `threads`. */
 export interface Spread {
@@ -46,8 +63,9 @@ export const OWN_THREAD: Spread = { leases: 1, threads: (most) => most + 1 };
 
 export interface Thread {
   readonly calls: ThreadCalls<PoolCalls>;
+  readonly kinds: ThreadProgram['kinds'];
   /** Its present work, or else its last. */
-  kind: WorkKind;
+  kind: string;
   leases: number;
   /** How long it waits for more work after a torrent. */
   readonly afterTorrentMs: number;
@@ -55,7 +73,12 @@ export interface Thread {
 }
 
 /** Returns a lease that ends with the scope at the latest. @throws {StoreError} STORE_CLOSED if the scope is closed */
-export function lease<Kind extends WorkKind>(scope: Scope, kind: Kind, spread = ONE_THREAD): Lease<Kind> {
+export function lease<Kind extends WorkKind>(scope: Scope, kind: Kind, spread?: Spread): Lease<Kind> {
+  return leaseSupplied(scope, kind, spread);
+}
+
+/** The same for any kind of work, also one from `ThreadPool.extend`. */
+export function leaseSupplied<Calls>(scope: Scope, kind: string, spread = ONE_THREAD): LeaseOf<Calls> {
   if (scope.isClosed) throw toStoreError();
   const pool = poolOf(scope);
   const thread = pool.choose(kind, spread);
@@ -131,6 +154,7 @@ class ThreadPool {
   readonly #machine: Machine;
   readonly #threads = new Set<Thread>();
   readonly #endings = new Set<Promise<void>>();
+  #program: ThreadProgram = { entry: workerUrl('./pool-thread', import.meta.url), kinds: CLIENT_KINDS };
   #lastNumber = 0;
   /** When a thread last ended for lack of work. */
   #timedOutAtMs = Number.NEGATIVE_INFINITY;
@@ -138,6 +162,14 @@ class ThreadPool {
   constructor(machine: Machine) {
     this.#machine = machine;
     this.mostThreads = Math.min(MOST_THREADS, machine.processors);
+  }
+
+  /**
+   * Adds the work of a higher layer. All threads start from its entry file from now on, so that one that has hashed
+   * pieces can take the new work next. That file must pass these kinds to `poolCalls`.
+   */
+  extend({ entry, kinds }: ThreadProgram): void {
+    this.#program = { entry, kinds: { ...CLIENT_KINDS, ...kinds } };
   }
 
   /** Returns a new name for something that a thread keeps between calls. */
@@ -156,20 +188,21 @@ class ThreadPool {
     await Promise.all([...this.#endings, ...idle.map((thread) => this.#end(thread))]);
   }
 
-  choose(kind: WorkKind, spread: Spread): Thread {
+  choose(kind: string, spread: Spread): Thread {
     const same = [...this.#threads].filter((each) => each.kind === kind);
     const [least] = same.sort((one, other) => one.leases - other.leases);
     if (least && (least.leases < spread.leases || same.length >= spread.threads(this.mostThreads))) return least;
-    // The others keep parsed torrents for the next version.
-    const idle = this.#threads.values().find((each) => each.leases === 0 && ['pieces', 'torrents'].includes(each.kind));
-    return idle ?? this.#start(kind);
+    const isFree = (each: Thread) => each.leases === 0 && kind in each.kinds && !each.kinds[each.kind].keepsTorrents;
+    return this.#threads.values().find(isFree) ?? this.#start(kind);
   }
 
-  #start(kind: WorkKind): Thread {
-    const options = { machine: this.#machine, toError: toStoreError, isBusy: kind === 'stage' };
-    const calls = new ThreadCalls<PoolCalls>(workerUrl('./pool-thread', import.meta.url), options);
+  #start(kind: string): Thread {
+    const { entry, kinds } = this.#program;
+    const options = { machine: this.#machine, toError: toStoreError, isBusy: kinds[kind].isBusy ?? false };
+    const calls = new ThreadCalls<PoolCalls>(entry, options);
     const isInSeries = this.#machine.clock.now() - this.#timedOutAtMs < IDLE_IN_SERIES_MS;
-    const thread = { calls, kind, leases: 0, afterTorrentMs: isInSeries ? IDLE_IN_SERIES_MS : IDLE_AFTER_TORRENT_MS };
+    const afterTorrentMs = isInSeries ? IDLE_IN_SERIES_MS : IDLE_AFTER_TORRENT_MS;
+    const thread = { calls, kinds, kind, leases: 0, afterTorrentMs };
     this.#threads.add(thread);
     void calls.failed.then(() => this.#end(thread));
     return thread;

@@ -57,12 +57,12 @@ test('idle threads end, soon after a torrent unless more are expected, and lease
   };
   assert.equal(await outlasts('torrents', IDLE_AFTER_TORRENT_MS), false);
   const letGo = keepTorrentThread(scope);
-  const held = lease(scope, 'stage');
+  const held = lease(scope, 'earlier');
   assert.deepEqual([await outlasts('torrents', IDLE_MS - 1), await outlasts('torrents', IDLE_MS)], [true, false]);
-  assert.equal(await outlasts('stage', IDLE_MS), true);
+  assert.equal(await outlasts('earlier', IDLE_MS), true);
   letGo();
   held.release();
-  assert.equal(await outlasts('stage', IDLE_MS), false);
+  assert.equal(await outlasts('earlier', IDLE_MS), false);
 });
 
 test('a series of torrents with pauses starts two threads, and keeps none after its end', async () => {

@@ -7,7 +7,7 @@ import { readContent } from '../content-reader.ts';
 
 import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';
 import { PartNames } from '../part-names.ts';
-import type { PlacedContent } from '../storage-messages.ts';
+import type { ContentLocation } from '../storage-messages.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 
 let calls: typeof import('../../disk/linux-cached-read.ts') | undefined;
@@ -44,7 +44,7 @@ export class CachedFiles {
   }
 
   /** @returns undefined if the content has too many files, they may not stay open, or its folder does not exist */
-  static open(content: PlacedContent, sealOf: SealOf, now = SYSTEM_CLOCK.now): CachedFiles | undefined {
+  static open(content: ContentLocation, sealOf: SealOf, now = SYSTEM_CLOCK.now): CachedFiles | undefined {
     const { sha1, folder, info, follows, copies, parts } = content;
     const { files } = info;
     if (files.length > MAX_CACHED_FILES || mustCloseAfterReading(folder, files.top)) return undefined;

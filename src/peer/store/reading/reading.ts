@@ -13,8 +13,8 @@ import { passInfo } from '../content-info.ts';
 import type { FileStates, Seal } from '../ownership/sealed-files.ts';
 import { IDLE_MS } from '../pool/thread-pool.ts';
 import {
+  type ContentLocation,
   notOpen,
-  type PlacedContent,
   type ReadingCalls,
   type StoreThreadOptions,
   toStoreError,
@@ -23,7 +23,7 @@ import { CachedFiles } from './cached-files.ts';
 import { type SealRange, Seals, sealsIn } from './seals.ts';
 
 interface Readable {
-  readonly content: PlacedContent;
+  readonly content: ContentLocation;
   /** Reads from the page cache; undefined if the thread does all reads, and null before the first read. */
   cached: CachedFiles | undefined | null;
   readonly seals: Seals;
@@ -50,7 +50,7 @@ export class Reading {
   }
 
   /** @param found the states in which its files may be read. The caller must not use this table any more */
-  open(content: PlacedContent, found: StateTable = stateTable(content.info.files.length)): void {
+  open(content: ContentLocation, found: StateTable = stateTable(content.info.files.length)): void {
     const readable: Readable = { content, cached: null, seals: new Seals(found) };
     this.#contents.set(content.sha1, readable);
   }

@@ -2,12 +2,12 @@ import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { inSlices } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/threads/thread-messages.ts';
-import type { Stage } from '../../../sharing/update/stage/stage.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
-import type { StoredVersion } from '../../store/earlier-version.ts';
+import type { ExternalStorage } from '../content-storage.ts';
+import type { StoredVersion } from '../earlier-version.ts';
 import { expectWork, type Lease, lease, poolOf } from '../pool/thread-pool.ts';
 import { audienceOf, type ChunkFindings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
-import { type EarlierPart, type Recipes, STAGED } from './recipes.ts';
+import { type EarlierPart, LEFTOVERS, type Recipes } from './recipes.ts';
 import type { ChunkIndex } from './stored-index.ts';
 
 /**
@@ -28,8 +28,8 @@ export interface EarlierVersionsOptions {
   readonly isSuccessor: boolean;
   /** Returns a new copy; undefined if the content was removed meanwhile. */
   readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
-  /** If the download is staged, `sha1s` has the version that it replaces. Bytes fetched for overtaken ones count too. */
-  readonly staged?: Stage | undefined;
+  /** If the download has one, `sha1s` has the version that it replaces. Bytes fetched for overtaken ones count too. */
+  readonly external?: ExternalStorage | undefined;
 }
 
 /** What a thread keeps for one download. */
@@ -48,15 +48,15 @@ export class EarlierVersions {
   constructor(options: EarlierVersionsOptions) {
     this.#options = options;
     // It loads while we wait for the manifest.
-    if (!options.staged) expectWork(options.scope, 'earlier');
+    if (!options.external) expectWork(options.scope, 'earlier');
   }
 
   /** Tells `recipes` what the versions have of a content. @param index undefined if the content has no manifest */
   async search(info: ContentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
-    const { sha1s, isSuccessor, staged } = this.#options;
+    const { sha1s, isSuccessor, external } = this.#options;
     this.#searches ??= this.#options.scope.child();
     const scope = this.#searches;
-    if (staged && (await staged.isStaged())) recipes.gaps = await staged.call('gaps');
+    if (external) recipes.gaps = (await external.gaps()) ?? recipes.gaps;
     for (const version of sha1s.keys()) {
       const { chunks: sought, lengths, hashes } = await inSlices(recipes.sought(), scope.clock);
       const isNewest = version === 0;
@@ -77,10 +77,10 @@ export class EarlierVersions {
     }
   }
 
-  /** The thread of a stage has the version that it replaces at hand. */
+  /** An external storage has the version that it replaces at hand. */
   async #searchIn(scope: Scope, version: number, sought: Sought): Promise<ChunkFindings> {
-    const { sha1s, load, staged } = this.#options;
-    if (staged) return (await staged.isStaged()) ? await staged.call('searchReplaced', sought) : NO_FINDINGS;
+    const { sha1s, load, external } = this.#options;
+    if (external) return await external.searchReplaced(sought);
     const stored = await load(sha1s[version]);
     if (!stored || scope.isClosed) return NO_FINDINGS;
     this.#reader ??= newReader(scope);
@@ -90,15 +90,15 @@ export class EarlierVersions {
 
   /** Reads parts of a piece. @param into shared memory @returns the parts that could not be read */
   async read(parts: readonly EarlierPart[], into: Uint8Array): Promise<EarlierPart[]> {
-    const { staged } = this.#options;
-    if (parts[0].version === STAGED) {
+    const { external } = this.#options;
+    if (parts[0].version === LEFTOVERS) {
       const read = ({ offset, begin, length }: EarlierPart) =>
-        staged!.call('readUnverified', offset, into.subarray(begin, begin + length)).catch(() => false);
+        external!.readUnverified(offset, into.subarray(begin, begin + length)).catch(() => false);
       return (await Promise.all(parts.map(read))).includes(false) ? [...parts] : [];
     }
-    // A stage refuses calls from its switch on.
-    const unreadable = staged
-      ? await staged.call('readReplaced', parts, into).catch(() => undefined)
+    // An external storage refuses calls from its switch on.
+    const unreadable = external
+      ? await external.readReplaced(parts, into).catch(() => undefined)
       : await this.#reader?.lease.call('read', this.#reader.number, parts, into);
     return unreadable?.map((index) => parts[index]) ?? [...parts];
   }

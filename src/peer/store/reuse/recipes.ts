@@ -19,8 +19,8 @@ const LEAST_REPEAT_BYTES = 256;
 /** A piece of many small files fetches its further repeats, so that no recipe takes long. */
 const MAX_REPEATS_IN_PIECE = 2_048;
 const NO_VERSION = -1;
-/** In place of an earlier version: the content's own staged files. */
-export const STAGED = -2;
+/** In place of an earlier version: what an `ExternalStorage` has kept of another torrent. */
+export const LEFTOVERS = -2;
 
 /** Bytes of a piece that need not travel. `offset` is a position in the torrent that they come from. */
 export type RecipePart = ZerosPart | EarlierPart | RepeatPart;
@@ -246,7 +246,9 @@ export class Recipes {
     if (!gap || other.parts.reduce((sum, { length }) => sum + length, gap.length) >= bytes) return undefined;
     const [start, end] = [attempt.piece * this.#layout.pieceLength, gap.begin + gap.length];
     const part = (begin: number, length: number): RecipePart[] =>
-      length > 0 ? [{ kind: 'earlier', begin, length, version: STAGED, offset: start + begin, chunk: NO_CHUNK }] : [];
+      length > 0
+        ? [{ kind: 'earlier', begin, length, version: LEFTOVERS, offset: start + begin, chunk: NO_CHUNK }]
+        : [];
     return this.#recipe(attempt, [...part(0, gap.begin), ...part(end, bytes - end)], [], true);
   }
 

@@ -14,6 +14,11 @@ const THREADS: Record<string, (scope: Scope, options: WritingThreadOptions) => P
   pool: async (scope) => (await import('../pool/pool-calls.ts')).poolCalls(scope),
 };
 
+/** A higher layer keeps `NAME-calls.ts` beside the entry file that it gives to `ThreadPool.extend`. */
+async function extendedPoolCalls(entry: URL, scope: Scope): Promise<object> {
+  return (await import(entry.href.replace(/-thread\.ts$/, '-calls.ts'))).extendedPoolCalls(scope);
+}
+
 export interface InProcessOptions {
   /** Default: the system's, which real files have too. */
   readonly clock?: Clock;
@@ -53,7 +58,7 @@ export class InProcessMachine implements Machine {
     const kind = posix.basename(module.pathname, '-thread.ts');
     const logger = this.#logger ?? new Logger(workerData?.logging ?? SILENT, kind);
     const scope = this.#scope.child({ logger });
-    const start = () => THREADS[kind](scope, workerData);
+    const start = () => THREADS[kind]?.(scope, workerData) ?? extendedPoolCalls(module, scope);
     const thread = new InProcessThread(`${kind} ${++this.#started}`, scope, this.#deliver, start);
     this.threads.add(thread);
     scope.defer(() => this.threads.delete(thread));

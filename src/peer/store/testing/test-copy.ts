@@ -71,12 +71,11 @@ export class TestCopy {
     const { sha1, folder, storage, tree } = this;
     await this.close();
     const share = isShared ? ({ purpose: 'share', hashed: { states: stateTable(0) } } as const) : undefined;
-    const opened = await storage.open(
-      { sha1, folder, metainfo: tree.metainfo, ...share, ...options },
-      tree.info.pieceCount,
-    );
+    const opened = await storage
+      .of(sha1)
+      .open({ sha1, folder, metainfo: tree.metainfo, ...share, ...options }, tree.info.pieceCount);
     this.#isOpen = true;
-    for (const piece of opened.doubtful) if (await storage.check(sha1, piece)) opened.have.add(piece);
+    for (const piece of opened.doubtful) if (await storage.of(sha1).check(piece)) opened.have.add(piece);
     return opened;
   }
 
@@ -88,12 +87,12 @@ export class TestCopy {
   /** Opens the content, and checks that it can be downloaded. */
   async begin(options: OpenOptions = {}, overwrite = false): Promise<OpenContent> {
     const opened = await this.open(options);
-    await this.storage.claim(this.sha1, { overwrite });
+    await this.storage.of(this.sha1).claim({ overwrite });
     return opened;
   }
 
   async giveManifest(manifest = this.tree.manifest): Promise<void> {
-    await this.storage.saveManifest(this.sha1, manifest.bytes);
+    await this.storage.of(this.sha1).saveManifest(manifest.bytes);
   }
 
   async put(pieces = this.pieces): Promise<void> {
@@ -101,20 +100,20 @@ export class TestCopy {
       const data = this.tree.data.subarray(piece * PIECE, (piece + 1) * PIECE);
       const bytes = new Uint8Array(new SharedArrayBuffer(data.length));
       bytes.set(data);
-      await this.storage.put(this.sha1, [{ piece, bytes }]);
+      await this.storage.of(this.sha1).write([{ piece, bytes }]);
     }
   }
 
   /** Writes the missing pieces and finishes. @returns the pieces that the store would hash again */
   async complete(): Promise<readonly number[]> {
     await this.put();
-    return await this.storage.finish(this.sha1, true);
+    return await this.storage.of(this.sha1).finish(true);
   }
 
   /** Reads all bytes as an upload does. */
   async read(): Promise<Buffer> {
     const into = new Uint8Array(new SharedArrayBuffer(this.tree.info.size));
-    if (!this.storage.readCached(this.sha1, 0, into)) await this.storage.read(this.sha1, 0, into);
+    if (!this.storage.of(this.sha1).readCached(0, into)) await this.storage.of(this.sha1).read(0, into);
     return Buffer.from(into);
   }
 }

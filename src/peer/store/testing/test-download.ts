@@ -14,6 +14,7 @@ import { PeerDatabase } from '../database.ts';
 import { hashOfPiece } from '../piece-hash.ts';
 import { currentPath } from './part-path.ts';
 import { type TestContent, testContent } from './test-content.ts';
+import { writePiece } from './write-pieces.ts';
 
 export const PIECE = 32 * 1024;
 
@@ -109,7 +110,8 @@ export class KillableDownload {
 
   /** Writes all chunks, as if peers had sent them. */
   putAll(): void {
-    for (let piece = 0; piece < this.content.info.pieceCount; piece++) this.store.put(piece, this.content.piece(piece));
+    for (let piece = 0; piece < this.content.info.pieceCount; piece++)
+      writePiece(this.store, piece, this.content.piece(piece));
     this.store.flush();
     this.store.makeEmptyFiles();
     this.store.finish();

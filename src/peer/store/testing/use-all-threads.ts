@@ -18,7 +18,8 @@ if (isMainThread) {
   const { mostThreads } = poolOf(scope);
   // The second store stands in for the reading thread.
   for (const folder of ['one', 'other']) await new Storage(folder, scope).contents();
-  for (const kind of ['stage', 'earlier', ...new Array(mostThreads).fill('pieces')]) {
+  // The second one for earlier versions stands in for the thread of an update.
+  for (const kind of ['earlier', 'earlier', ...new Array(mostThreads).fill('pieces')]) {
     await lease(scope, kind, OWN_THREAD).thread.calls.call('load', kind);
   }
   const bytes = chunkSizes(MAX_CHUNK_SCALE).max;

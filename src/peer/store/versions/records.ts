@@ -1,12 +1,13 @@
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import { type FileRun, filterRuns, outsideRuns, withoutFiles } from '../../../bittorrent/files/file-runs.ts';
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
-import { UpdateError } from '../../../sharing/update/switch/update-error.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { FollowedLinks } from '../../disk/file-layer.ts';
 import { awayDisk, mountsOf } from '../../disk/mount-points.ts';
 import type { Place } from '../../disk/place.ts';
 import { copyRow, isKnown, type StateTable, statesOfRuns, stateTable } from '../../disk/state-table.ts';
+import type { NotCopied } from '../../disk/tree/tree.ts';
 import { appliedHash } from '../applied-hash.ts';
 import { infoSavedAs, type PassedInfo, storedInfo } from '../content-info.ts';
 import type { FileLists, FileStamp, PeerDatabase } from '../database.ts';
@@ -69,8 +70,16 @@ export interface NewRecord extends StoredRecord {
   readonly isProven: boolean;
   /** True if the kept files were found to have their recorded states right before the switch. */
   readonly hasSeenAll: boolean;
-  /** True if its path is the link of `--atomic`. */
-  readonly isAtomic: boolean;
+  /** See `ContentParts.isBehindLink`. */
+  readonly isBehindLink: boolean;
+}
+
+/** A version whose files a higher layer has put in the place of another. */
+export interface Replacement {
+  /** The sha1 of the version that it has replaced. */
+  readonly from: string;
+  readonly record: NewRecord;
+  readonly notCopied: readonly NotCopied[];
 }
 
 /** What is known of a place without reading its torrent. */
@@ -103,10 +112,10 @@ export function recordAt(database: PeerDatabase, { folder, savedAs }: Place): Pl
   );
 }
 
-/** @throws {UpdateError} NO_EARLIER */
+/** @throws {CodedError} NO_EARLIER */
 export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord {
   const metainfo = database.metainfo(sha1);
-  if (!metainfo) throw new UpdateError('NO_EARLIER', `the version ${sha1} was removed before it could be updated`);
+  if (!metainfo) throw new CodedError('NO_EARLIER', `the version ${sha1} was removed before it could be updated`);
   const doubtful = new Set(database.tail(sha1));
   return {
     sha1,
@@ -165,7 +174,7 @@ export function installRecord(
     const replaces = there.includes(from) ? from : there.find((each) => each === sha1);
     if (replaces === sha1) database.resetContent(sha1);
     else database.removeContent(sha1);
-    const saved = { name: savedAs, isShared: false, follows: record.isAtomic ? ('top' as const) : undefined };
+    const saved = { name: savedAs, isShared: false, follows: record.isBehindLink ? ('top' as const) : undefined };
     database.saveContent({ sha1, folder, metainfo, renamed }, saved, { replaces });
     if (manifest && manifestHash) database.saveManifest(sha1, manifestHash, manifest, replaces);
     else database.removeManifest(sha1);

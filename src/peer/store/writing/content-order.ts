@@ -7,7 +7,7 @@ type Answer = (...parameters: readonly unknown[]) => unknown;
 
 /**
  * A large manifest takes seconds to check and apply, and other contents are served meanwhile. This keeps the calls of
- * each content in the order of their arrival, and lets `stop` wait for all. Only `put` overtakes the end of a group.
+ * each content in the order of their arrival, and lets `stop` wait for all. Only `write` overtakes the end of a group.
  */
 export function inOrderOfContent(
   answers: Answers<WritingCalls>,
@@ -19,7 +19,7 @@ export function inOrderOfContent(
     (...parameters) => {
       const sha1 = (parameters[0] as { sha1?: string } | undefined)?.sha1 ?? parameters[0];
       return queues.run(sha1, () => {
-        const ending = name === 'put' ? undefined : contents()?.ending(sha1 as string);
+        const ending = name === 'write' ? undefined : contents()?.ending(sha1 as string);
         return ending ? ending.then(() => answer(...parameters)) : answer(...parameters);
       });
     };

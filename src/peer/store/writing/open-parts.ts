@@ -37,7 +37,7 @@ export interface OpenedParts {
 }
 
 /** Where the files of a content are. Its row in the database says so already. */
-interface Located extends Pick<ContentParts, 'info' | 'files' | 'isAtomic' | 'mounts' | 'requireDisks'> {
+interface Located extends Pick<ContentParts, 'info' | 'files' | 'isBehindLink' | 'mounts' | 'requireDisks'> {
   readonly placed: Placed;
   readonly saved: Saved;
   /** See `ChunkStoreOptions`. */
@@ -86,7 +86,7 @@ function locateShare(opener: Opener, wanted: ContentToOpen, info: ContentInfo): 
   if (replaced) carried = database.withoutSyncs(() => replaced.store.carry(info, states));
   // No later run will trust these rows, so the user's files need neither a sync nor entries in FILE.
   else if (!former && database.isTemporary) carried = stillAsHashed(info, files, states, unreadPieces);
-  return { info, files, placed, saved, carried, isAtomic: false, mounts: undefined, requireDisks: ignoreDisks };
+  return { info, files, placed, saved, carried, isBehindLink: false, mounts: undefined, requireDisks: ignoreDisks };
 }
 
 /** A download, or a share of an earlier run. */
@@ -107,9 +107,9 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   const look = () => lstatSync(join(folder, name), { throwIfNoEntry: false });
   // A share whose files were deleted becomes a download when the user gets them again.
   const isShared = former?.isShared === true && (!isAsked || look() !== undefined);
-  const wasAtomic = former?.isShared === false && former.follows !== undefined;
-  const isAtomic = wasAtomic && (!isAsked || look()?.isSymbolicLink() === true);
-  const follows = isShared || isAtomic ? former.follows : undefined;
+  const wasBehindLink = former?.isShared === false && former.follows !== undefined;
+  const isBehindLink = wasBehindLink && (!isAsked || look()?.isSymbolicLink() === true);
+  const follows = isShared || isBehindLink ? former.follows : undefined;
   const saved = { name, isShared, follows };
   const isRestored =
     !isShared && before?.isShared && !database.sharedAs(sha1) && database.savedAs(folder, name).includes(sha1);
@@ -125,7 +125,7 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   const requireDisks = mounts ? diskGuard(mounts, join(folder, name)) : ignoreDisks;
   saveGivenManifest(database, wanted, info);
   const files = follows || copies ? diskOf(opener, wanted, { follows, copies }) : plain;
-  return { info, files, placed, saved, carried: undefined, isAtomic, mounts, requireDisks };
+  return { info, files, placed, saved, carried: undefined, isBehindLink, mounts, requireDisks };
 }
 
 /** Returns the mount points that a download has recorded. @throws {FileError} UNMOUNTED */
@@ -160,20 +160,20 @@ function openStore(
 ): ContentParts {
   const { database } = writer;
   const { sha1, folder, purpose, hashed, isSequential } = wanted;
-  const { info, files, saved, carried, isAtomic, mounts, requireDisks } = located;
+  const { info, files, saved, carried, isBehindLink, mounts, requireDisks } = located;
   const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried });
   try {
     if (hashed) store.adopt(hashed.states, hashed.areCopies);
   } finally {
     files.close();
   }
-  const keepsAttributes = saved.isShared || isAtomic;
+  const keepsAttributes = saved.isShared || isBehindLink;
   const applied = keepsAttributes
     ? undefined
     : new AppliedManifest({ database, store, info, folder: files.folder, calls });
   if (purpose === 'get' && isWorthRetrying(database.notCopied(sha1) ?? [])) applied?.reopen();
   const fullPath = fullPathOf(folder, saved.name);
-  return { sha1, store, torrent, info, files, applied, isAtomic, mounts, requireDisks, fullPath };
+  return { sha1, store, torrent, info, files, applied, isBehindLink, mounts, requireDisks, fullPath };
 }
 
 function describe(

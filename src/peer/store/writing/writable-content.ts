@@ -48,10 +48,10 @@ export interface ContentParts {
   readonly torrent: ContentInfo;
   readonly info: ContentInfo;
   readonly files: DiskFiles;
-  /** Undefined if the files keep their attributes: they are the user's, or a version of `--atomic`. */
+  /** Undefined if the files keep their attributes: they are the user's, or behind a link. */
   readonly applied: AppliedManifest | undefined;
-  /** True for a version of `--atomic`, which only an update changes or deletes. */
-  readonly isAtomic: boolean;
+  /** True for a download whose path is a link to files that a higher layer has made. Only that layer deletes them. */
+  readonly isBehindLink: boolean;
   /** From `mountsOf`. Undefined if the files are the user's. */
   readonly mounts: readonly string[] | undefined;
   /** @throws {FileError} UNMOUNTED */
@@ -79,7 +79,7 @@ export class WritableContent {
     this.parts = parts;
   }
 
-  /** Until it resolves, only `put` may be called. */
+  /** Until it resolves, only `write` may be called. */
   get ending(): Promise<void> | undefined {
     return this.#ending;
   }
@@ -111,7 +111,7 @@ export class WritableContent {
     return await this.#changeInTurns(this.#claim(choices));
   }
 
-  async put(chunks: readonly ChunkToWrite[]): Promise<ReturnType<WritingCalls['put']>> {
+  async write(chunks: readonly ChunkToWrite[]): Promise<ReturnType<WritingCalls['write']>> {
     const { applied } = this.parts;
     if (this.#direct === undefined && chunks.some(({ isCold }) => isCold)) {
       const native = await loadNative(() => import('../../disk/linux-direct-write.ts'));
@@ -122,7 +122,7 @@ export class WritableContent {
     if (this.#mustCheckSpace) await this.#inTurns(this.#checkSpace());
     // The disk is slower than the network.
     if (this.#ending && this.parts.store.isGroupFull) await this.#ending;
-    return this.change(() => this.#put(chunks));
+    return this.change(() => this.#write(chunks));
   }
 
   finish(looksForChanges: boolean): Promise<FinishedContent> {
@@ -206,33 +206,28 @@ export class WritableContent {
     return found;
   }
 
-  /** Returns the paths of the edited files of an `--atomic` version, as `VersionFolders.disown` takes them. */
-  editsInVersion(): string[] {
-    const { info, store, isAtomic } = this.parts;
-    if (!isAtomic) return [];
+  editsBehindLink(): ReturnType<WritingCalls['editsBehindLink']> {
+    const { info, store, files, isBehindLink } = this.parts;
+    if (!isBehindLink) return undefined;
     const isEdited = (index: number): boolean => !unlessFileError(() => !store.mayBeEdited(index));
-    return Array.from(info.files.stored().filter(isEdited), (index) => info.files.textOf(index));
+    const edited = Array.from(info.files.stored().filter(isEdited), (index) => info.files.textOf(index));
+    return { place: { folder: files.folder, savedAs: info.files.top }, edited };
   }
 
   async deleteFiles(): Promise<void> {
-    const { sha1, store, applied, isAtomic, files, info } = this.parts;
+    const { sha1, store, applied, isBehindLink } = this.parts;
     this.#cancelTimer();
     const { indexes, keepsTree } = this.#deletion([sha1]);
     if (applied) await this.#inTurns(applied.deleteAll(indexes, keepsTree));
-    else if (!isAtomic) store.deleteFiles(indexes);
-    else {
-      // The version is deleted later, when the rows that show its edits are gone.
-      const { VersionFolders } = await import('../../../sharing/update/work-folders/version-folders.ts');
-      new VersionFolders({ folder: files.folder, savedAs: info.files.top }).disown(this.editsInVersion());
-    }
+    else if (!isBehindLink) store.deleteFiles(indexes);
   }
 
   #deletion(leaving: readonly string[]): { readonly indexes: number[]; readonly keepsTree: boolean } {
-    const { sha1, store, isAtomic } = this.parts;
+    const { sha1, store, isBehindLink } = this.parts;
     const { database } = this.#writer;
     // The links and empty folders of a download that the user has shared stay too.
     const keepsTree = database.sharedAs(sha1) === 'originals' || database.sharedWithin(sha1, leaving).length > 0;
-    return { indexes: isAtomic ? [] : store.deletable(leaving), keepsTree };
+    return { indexes: isBehindLink ? [] : store.deletable(leaving), keepsTree };
   }
 
   /** Closes the files and cancels the timer. Saves nothing. */
@@ -272,7 +267,7 @@ export class WritableContent {
     this.#mustCheckSpace = false;
   }
 
-  #put(chunks: readonly ChunkToWrite[]): ReturnType<WritingCalls['put']> {
+  #write(chunks: readonly ChunkToWrite[]): ReturnType<WritingCalls['write']> {
     const { info, store, requireDisks } = this.parts;
     requireDisks();
     const areRight: boolean[] = [];
@@ -285,7 +280,9 @@ export class WritableContent {
     }
     if (this.#direct && chunks.every(({ isCold }) => isCold)) this.#writer.direct = this.#direct;
     try {
-      store.putAll(verified, () => this.#endFullGroup());
+      store.writer.write(verified, () => {
+        if (store.isGroupFull) this.#endFullGroup();
+      });
     } finally {
       this.#writer.direct = undefined;
     }

@@ -60,7 +60,7 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
       const stored = storedVersion(database, sha1);
       return moving(stored, stored?.manifest);
     },
-    put: (sha1, chunks) => opened(sha1).put(chunks),
+    write: (sha1, chunks) => opened(sha1).write(chunks),
     checked: (sha1, piece, isRight) => opened(sha1).change((store) => store.checked(piece, isRight)),
     claim: (sha1, choices) => opened(sha1).claim(choices),
     choose: (sha1, unwanted) => opened(sha1).choose(unwanted),
@@ -76,15 +76,18 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     forgetFiles: (sha1) => contents?.forgetFiles(sha1),
     saveNotCopied: (sha1, notCopied) => database.saveNotCopied(sha1, notCopied),
     close: (sha1) => withContents((loaded) => loaded.close(sha1)),
-    planRemoval: (removal) =>
+    planRemoval: (removal, further) =>
       withContents(async (loaded) => {
         const { planRemoval } = await import('./removal-plan.ts');
-        return await planRemoval(database, removal, loaded);
+        return await planRemoval(database, loaded, removal, further);
       }),
-    async deleteReplaced(place) {
-      const { deleteReplaced } = await import('./removal-plan.ts');
-      deleteReplaced(database, place);
-    },
+    removalEffects: (removal) =>
+      withContents(async (loaded) => {
+        const { removalEffects } = await import('./removal-plan.ts');
+        return await removalEffects(database, loaded, removal);
+      }),
+    editsBehindLink: (sha1) => contents?.find(sha1)?.editsBehindLink(),
+    hasSharesIn: ({ folder, savedAs }) => database.sharedBelow(folder, savedAs).length > 0,
     remove: (sha1, deletesFiles) => withContents((loaded) => loaded.remove(sha1, deletesFiles)),
     chunkPage: (sha1, limit, after) => database.chunkPage(sha1, limit, after),
     recordAt: (place) => recordAt(database, place),

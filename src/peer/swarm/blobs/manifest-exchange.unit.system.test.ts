@@ -225,7 +225,7 @@ describe('A manifest', () => {
     const downloads = [await getSlowly(one, first), await getSlowly(other, first)];
     for (const { meet } of downloads) meet(publisher);
     for (const { content } of downloads) await seeding(content);
-    await publisher.manager.storage.saveManifest(shared.sha1, second.manifest.bytes);
+    await publisher.manager.storage.of(shared.sha1).saveManifest(second.manifest.bytes);
     for (const [i, { content, download }] of downloads.entries()) {
       assert.equal(download.manifest.hash, hashOf(first));
       const before = download.connections.downMeter.total;
@@ -270,7 +270,7 @@ it('a download looks for peers until it has all pieces and the manifest, and aga
   const [plain, publisher, receiver] = await Promise.all([machine(), machine(), machine()]);
   await Promise.all([plain.share(first, null), publisher.share(first)]);
   const { content, download, meet } = await getSlowly(receiver, first, hashOf(first));
-  const { storage } = receiver.manager;
+  const storage = receiver.manager.storage.of(content.sha1);
   const finish = storage.finish.bind(storage);
   const seeksWhileFinishing = new Set<boolean>();
   storage.finish = (...values) => {

@@ -177,7 +177,7 @@ describe('A follower with an edited file', { concurrency: true }, () => {
     const { holder, held, ask } = await edited(t);
     edit(holder, 'a', 300);
     edit(holder, 'c', 500);
-    await holder.manager.storage.lookAt(held.sha1, [0]);
+    await holder.manager.storage.placed(held.sha1).lookAt([0]);
     assert.equal(await ask({ piece: 0, begin: 700, length: 500 }), undefined);
   });
 

@@ -84,7 +84,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
   steady?.noteOffered();
   if (willOffer) deliveries.expect(content, here.ids);
-  if (options.steady?.mayRetry) peer.manager.storage.giveUpEarly(sha1, () => deliveries.isStillNeeded(sha1));
+  if (options.steady?.mayRetry) peer.manager.storage.placed(sha1).giveUpEarly(() => deliveries.isStillNeeded(sha1));
   if (content.download?.info.isFolder !== false) {
     const noted = { sha1: options.areChoicesUnknown ? undefined : sha1, named: named.map((each) => each.path) };
     await notes.add(root, { ...chosen, ...noted });

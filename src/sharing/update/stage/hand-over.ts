@@ -8,7 +8,7 @@ import type { NotCopied } from '../../../peer/disk/tree/tree.ts';
 import { USER_MODIFIED } from '../../../peer/store/ownership/file-stamp.ts';
 import { formatRecord, GIVEN_BACK } from '../../../peer/store/ownership/made-record.ts';
 import { type FolderOwner, folderRecord } from '../../../peer/store/ownership/owner.ts';
-import type { NewEntries, NewRecord, VersionRecord } from '../../../peer/store/versions/records.ts';
+import type { NewEntries, Replacement, VersionRecord } from '../../../peer/store/versions/records.ts';
 import { type Bases, bytesOf, textOf } from '../switch/bases.ts';
 import { changedPaths, retiredBy } from '../switch/change.ts';
 import type { JournalVersion } from '../switch/journal.ts';
@@ -20,14 +20,10 @@ import { hasPublishedBytes, type ReadFile } from './piece-check.ts';
 import { removeEscapingLinks } from './staged-links.ts';
 
 /** A version whose files are in place, and that the store must take over. */
-export interface HandOver {
-  /** The sha1 of the version that it has replaced. */
-  readonly from: string;
-  readonly record: NewRecord;
+export interface HandOver extends Replacement {
   readonly kept: readonly KeptFile[];
   /** The visible folder that has the retired files, if there is one. */
   readonly replaced: { readonly folder: string; readonly files: number } | undefined;
-  readonly notCopied: readonly NotCopied[];
   /** False if the folder had this version already, and needed no repair. */
   readonly hasChanged: boolean;
 }
@@ -69,7 +65,7 @@ export function handOverOf(place: Place, switched: Switched, verified?: Verified
       runs: stored.runs,
       files: newEntries(switched, next, have, live, verified),
       madeFolder: top?.kind === 'folder' ? madeFolderOf(stored, top.identity) : undefined,
-      isAtomic: folder !== place.folder,
+      isBehindLink: folder !== place.folder,
       isProven: verified !== undefined,
       hasSeenAll: verified?.hasSeenAll ?? false,
     },

@@ -93,11 +93,11 @@ export class LockedPlace {
   }
 
   /** Verifies a piece, and takes it if it is right. */
-  async put(piece: number, sent: SentBytes): Promise<boolean> {
+  async write(piece: number, sent: SentBytes): Promise<boolean> {
     const update = this.#staged;
     const bytes = receivedBytes(sent);
     if (!hasHash(bytes, hashOfPiece(update.next.info, piece))) return false;
-    await this.#withRoom(() => (update === this.#staged ? update.files.put(piece, bytes) : undefined));
+    await this.#withRoom(() => (update === this.#staged ? update.files.write(piece, bytes) : undefined));
     return true;
   }
 

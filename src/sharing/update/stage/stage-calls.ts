@@ -27,6 +27,8 @@ function explained<Values extends unknown[], Result>(act: (place: Place, ...valu
   };
 }
 
+export type StageCalls = Awaited<ReturnType<typeof stageCalls>>;
+
 export async function stageCalls(scope: Scope) {
   const calls: UpdateCalls = (await loadNative(() => import('../../../peer/disk/linux-file-calls.ts'))) ?? {};
   const locked = new Map<string, LockedPlace>();

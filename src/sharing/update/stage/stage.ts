@@ -3,21 +3,20 @@ import { unwantedFiles } from '../../../peer/base/file-choice.ts';
 import { type Place, pathOfPlace } from '../../../peer/disk/place.ts';
 import { passInfo } from '../../../peer/store/content-info.ts';
 import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
-import type { PlacedContents } from '../../../peer/store/placed-content.ts';
-import type { Lease } from '../../../peer/store/pool/thread-pool.ts';
+import type { LeaseOf } from '../../../peer/store/pool/thread-pool.ts';
+import type { Storage } from '../../../peer/store/storage.ts';
 import {
   type ClaimedFiles,
   type ContentToOpen,
   type OpenContent,
   toStoreError,
-  type WritingCalls,
 } from '../../../peer/store/storage-messages.ts';
 import { bytesIn, type VersionRecord } from '../../../peer/store/versions/records.ts';
 import type { Clock } from '../../../runtime/clock.ts';
-import type { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { moving, type ParametersOf, type ResultOf } from '../../../runtime/threads/thread-messages.ts';
 import type { HandOver } from './hand-over.ts';
 import type { Dropped, LockedPlace } from './locked-place.ts';
+import type { StageCalls } from './stage-calls.ts';
 import { StagedContent } from './staged-content.ts';
 import type { UpdateStyle } from './staged-update.ts';
 
@@ -51,14 +50,13 @@ export interface StageOptions {
   readonly place: Place;
   readonly mounts: readonly string[];
   readonly clock: Clock;
-  readonly thread: Lease<'stage'>;
-  readonly writing: ThreadCalls<WritingCalls>;
+  readonly thread: LeaseOf<StageCalls>;
+  readonly storage: Storage;
   /**
    * Takes a content out of the list and closes it, if it is listed at the place. Its rows are about to be replaced.
    * @param mayReturn true if the same sha1 is about to be opened again
    */
   readonly retire: (sha1: string, mayReturn: boolean) => Promise<void>;
-  readonly placed: PlacedContents;
   readonly onReleased: () => void;
 }
 
@@ -72,11 +70,10 @@ type Switch = () => Promise<HandOver | { readonly lost: number[] }>;
 export class Stage {
   /** The mount point around the place, if any. */
   readonly mounts: readonly string[];
-  /** Takes the calls to the store for `sha1`. */
-  readonly content: StagedContent;
   readonly #options: StageOptions;
   /** Defined from `begin` until it is switched in. */
   #next: NextVersion | undefined;
+  #content: StagedContent | undefined;
   #wanted: ContentToOpen | undefined;
   /** The switch under way. It resolves to the pieces that must be hashed again. */
   #switching: Promise<readonly number[]> | undefined;
@@ -88,7 +85,6 @@ export class Stage {
   constructor(options: StageOptions) {
     this.#options = options;
     this.mounts = options.mounts;
-    this.content = new StagedContent(this, options.placed);
   }
 
   /** Finishes a switch of an earlier run. Call it first. */
@@ -105,7 +101,7 @@ export class Stage {
 
   /** See `StagedUpdate.revert`. @param from the present version, to which nothing may write */
   async revert(from: string): Promise<HandOver & { readonly lacking: string[] }> {
-    const reverted = await this.call('revert', await this.#options.writing.call('liveRecord', from));
+    const reverted = await this.call('revert', await this.#options.storage.liveRecord(from));
     await this.#install(reverted);
     return reverted;
   }
@@ -113,6 +109,7 @@ export class Stage {
   /** Stages all calls to the store for this sha1, until its `finish` switches it in. Call it once. */
   begin(next: NextVersion): void {
     this.#next = next;
+    this.#content = new StagedContent(this, () => this.#options.storage.placed(next.sha1));
   }
 
   /** Lets a switch under way finish, and then stages nothing more. */
@@ -137,11 +134,16 @@ export class Stage {
     return await this.#released;
   }
 
-  // ---- For the store and `content` ----
+  // ---- For `Updates` and `content` ----
 
   /** Undefined if no content is staged. */
   get sha1(): string | undefined {
     return this.#next?.sha1;
+  }
+
+  /** The storage of `sha1`. */
+  get content(): StagedContent | undefined {
+    return this.#content;
   }
 
   get isSwitching(): boolean {
@@ -172,7 +174,7 @@ export class Stage {
       this.#next!;
     await onOpen?.();
     const suspects = trustsRecords ? userModified() : undefined;
-    const old = from === undefined ? undefined : await this.#options.writing.call('liveRecord', from, suspects);
+    const old = from === undefined ? undefined : await this.#options.storage.liveRecord(from, suspects);
     const same = from === sha1 ? old : undefined;
     const { info } = readMetainfo(metainfo);
     const unwanted = wants && unwantedFiles(info, wants).bytes;
@@ -189,7 +191,7 @@ export class Stage {
       added: this.#options.clock.unixMs(),
       isShared: false,
       isSettled: false,
-      isStaged: true,
+      isExternal: true,
       manifest: same?.manifest,
       manifestHash: same?.manifestHash,
       version: same?.version,
@@ -250,9 +252,9 @@ export class Stage {
     const { onSwitched } = this.#next!;
     const wanted = this.#wanted!;
     const { pieceLength, pieceCount } = readMetainfo(wanted.metainfo).info;
-    const { place, placed, thread } = this.#options;
+    const { place, storage, thread } = this.#options;
     await this.#retireReplaced(handOver);
-    const have = await placed.takeOver(wanted, pieceCount, place, handOver);
+    const have = await storage.placed(wanted.sha1).takeOver(wanted, pieceCount, place, handOver);
     await thread.call('at', place, 'handedOver', []);
     this.#next = undefined;
     this.#wanted = undefined;
@@ -262,16 +264,16 @@ export class Stage {
 
   /** Replaces the rows for a version that no download has staged, and closes the journal. */
   async #install(handOver: HandOver): Promise<void> {
-    const { place, retire, writing, thread } = this.#options;
+    const { place, retire, storage, thread } = this.#options;
     await this.#retireReplaced(handOver);
     await retire(handOver.record.sha1, true);
-    await writing.call('install', place, handOver.from, handOver.record);
+    await storage.install(place, handOver.from, handOver.record);
     await thread.call('at', place, 'handedOver', []);
   }
 
   async #retireReplaced({ from, record }: HandOver): Promise<void> {
     if (from === record.sha1) return;
-    await this.#options.writing.call('expectInstall', from);
+    await this.#options.storage.expectInstall(from);
     await this.#options.retire(from, false);
   }
 }

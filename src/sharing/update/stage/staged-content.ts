@@ -1,6 +1,9 @@
 import type { Bitfield } from '../../../peer/base/bitfield.ts';
+import type { PieceSpan } from '../../../peer/base/needed-bytes.ts';
 import { sentBytes } from '../../../peer/base/zeros.ts';
-import type { ContentCalls } from '../../../peer/store/content-storage.ts';
+import type { ContentStorage, ExternalStorage } from '../../../peer/store/content-storage.ts';
+import { type ChunkFindings, NO_FINDINGS, type Sought } from '../../../peer/store/reuse/earlier-messages.ts';
+import type { EarlierPart } from '../../../peer/store/reuse/recipes.ts';
 import type {
   ArrivedPiece,
   ClaimChoices,
@@ -13,6 +16,7 @@ import type { LockedPlace } from './locked-place.ts';
 
 /** See `Stage`. */
 export interface ContentStage {
+  readonly isSwitching: boolean;
   open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent & { readonly manifest: Uint8Array | undefined }>;
   call<Name extends keyof LockedPlace>(
     name: Name,
@@ -25,16 +29,20 @@ export interface ContentStage {
 }
 
 /** The files of a content in a work folder. A call that meets the switch waits for it, and then goes to their place. */
-export class StagedContent implements ContentCalls {
+export class StagedContent implements ExternalStorage {
   readonly #stage: ContentStage;
-  readonly #placed: ContentCalls;
+  readonly #placed: () => ContentStorage;
   #manifest: Uint8Array | undefined;
   /** The pieces to hash that are not sent to the thread yet. */
   #checks: { readonly pieces: number[]; readonly areRight: Promise<boolean[]> } | undefined;
 
-  constructor(stage: ContentStage, placed: ContentCalls) {
+  constructor(stage: ContentStage, placed: () => ContentStorage) {
     this.#stage = stage;
     this.#placed = placed;
+  }
+
+  get isSwitching(): boolean {
+    return this.#stage.isSwitching;
   }
 
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
@@ -47,32 +55,32 @@ export class StagedContent implements ContentCalls {
     return this.#manifest;
   }
 
-  async saveManifest(sha1: string, bytes: Uint8Array): Promise<string> {
-    if (!(await this.#stage.isStaged())) return await this.#placed.saveManifest(sha1, bytes);
+  async saveManifest(bytes: Uint8Array): Promise<string> {
+    if (!(await this.#stage.isStaged())) return await this.#placed().saveManifest(bytes);
     const hash = await this.#stage.call('saveManifest', bytes);
     this.#manifest = bytes;
     return hash;
   }
 
-  async choose(sha1: string, unwanted: Bitfield): Promise<void> {
+  async choose(unwanted: Bitfield): Promise<void> {
     if (await this.#stage.isStaged()) await this.#stage.call('choose', unwanted.bytes);
-    else await this.#placed.choose(sha1, unwanted);
+    else await this.#placed().choose(unwanted);
   }
 
-  async claim(sha1: string, choices?: ClaimChoices): Promise<ClaimedFiles> {
-    return (await this.#stage.resume()) ? await this.#stage.claim() : await this.#placed.claim(sha1, choices);
+  async claim(choices?: ClaimChoices): Promise<ClaimedFiles> {
+    return (await this.#stage.resume()) ? await this.#stage.claim() : await this.#placed().claim(choices);
   }
 
-  async put(sha1: string, pieces: readonly ArrivedPiece[], isReadSoon?: boolean): Promise<boolean[]> {
-    if (!(await this.#stage.isStaged())) return await this.#placed.put(sha1, pieces, isReadSoon);
-    const puts = pieces.map(({ piece, bytes }) => this.#stage.call('put', piece, sentBytes(bytes)));
-    await Promise.allSettled(puts);
-    return await Promise.all(puts);
+  async write(pieces: readonly ArrivedPiece[], isReadSoon?: boolean): Promise<boolean[]> {
+    if (!(await this.#stage.isStaged())) return await this.#placed().write(pieces, isReadSoon);
+    const writes = pieces.map(({ piece, bytes }) => this.#stage.call('write', piece, sentBytes(bytes)));
+    await Promise.allSettled(writes);
+    return await Promise.all(writes);
   }
 
   /** Checks that begin together travel in one message, which costs as much as hashing a small piece. */
-  async check(sha1: string, piece: number): Promise<boolean> {
-    if (!(await this.#stage.isStaged())) return await this.#placed.check(sha1, piece);
+  async check(piece: number): Promise<boolean> {
+    if (!(await this.#stage.isStaged())) return await this.#placed().check(piece);
     if (!this.#checks) {
       const pieces: number[] = [];
       const areRight = Promise.resolve().then(() => {
@@ -85,9 +93,9 @@ export class StagedContent implements ContentCalls {
     return (await this.#checks.areRight)[index];
   }
 
-  async doubtAll(sha1: string): Promise<void> {
+  async doubtAll(): Promise<void> {
     if (await this.#stage.resume()) await this.#stage.call('doubtAll');
-    else await this.#placed.doubtAll(sha1);
+    else await this.#placed().doubtAll();
   }
 
   finish(): Promise<readonly number[]> {
@@ -103,9 +111,25 @@ export class StagedContent implements ContentCalls {
     return undefined;
   }
 
-  async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
+  async read(offset: number, into: Uint8Array): Promise<void> {
     if (await this.#stage.isStaged()) return await this.#stage.call('read', offset, into);
     // The caller has asked the cache before the switch. All peers of this follower would wait for a new reading thread.
-    if (!this.#placed.readCached(sha1, offset, into)) await this.#placed.read(sha1, offset, into);
+    if (!this.#placed().readCached(offset, into)) await this.#placed().read(offset, into);
+  }
+
+  async gaps(): Promise<Map<number, PieceSpan> | undefined> {
+    return (await this.#stage.isStaged()) ? await this.#stage.call('gaps') : undefined;
+  }
+
+  readUnverified(offset: number, into: Uint8Array): Promise<boolean> {
+    return this.#stage.call('readUnverified', offset, into);
+  }
+
+  async searchReplaced(sought: Sought): Promise<ChunkFindings> {
+    return (await this.#stage.isStaged()) ? await this.#stage.call('searchReplaced', sought) : NO_FINDINGS;
+  }
+
+  readReplaced(parts: readonly EarlierPart[], into: Uint8Array): Promise<number[]> {
+    return this.#stage.call('readReplaced', parts, into);
   }
 }

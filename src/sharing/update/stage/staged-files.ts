@@ -5,9 +5,11 @@ import { fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-lay
 import { Bitfield } from '../../../peer/base/bitfield.ts';
 import type { PieceSpan } from '../../../peer/base/needed-bytes.ts';
 import { areKnownZeros } from '../../../peer/base/zeros.ts';
-import { type IsHole, type PunchHole, writeWithHoles } from '../../../peer/disk/holes.ts';
+import type { IsHole } from '../../../peer/disk/holes.ts';
 import { look, withOpen } from '../../../peer/disk/real-tree.ts';
+import { type WriteCalls, writeBytes } from '../../../peer/disk/write-bytes.ts';
 import { isZeroPiece } from '../../../peer/store/piece-hash.ts';
+import { partsOfPiece } from '../../../peer/store/piece-parts.ts';
 import { PRIVATE_FILE } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
@@ -31,7 +33,7 @@ export interface StagedFilesOptions {
   readonly mayBorrow: (index: number, origin: string) => boolean;
   /** Returns whether a path is one at which only the user can have put a file. */
   readonly isAdded: (path: string) => boolean;
-  readonly punchHole: PunchHole | undefined;
+  readonly writeCalls: WriteCalls;
   readonly isHole: IsHole | undefined;
 }
 
@@ -142,15 +144,12 @@ export class StagedFiles {
   }
 
   /** Takes a verified piece. */
-  put(piece: number, bytes: Uint8Array): void {
-    const { info } = this.#options.version;
-    let at = 0;
-    for (const { file, offset, length } of spansOf(info, piece)) {
-      const part = bytes.subarray(at, at + length);
-      at += length;
-      if (!info.files.isStored(file) || this.#isBorrowedAs(file, offset, part)) continue;
+  write(piece: number, bytes: Uint8Array): void {
+    const { version, writeCalls } = this.#options;
+    for (const [{ file, offset }, part] of partsOfPiece(version.info, piece, bytes)) {
+      if (this.#isBorrowedAs(file, offset, part)) continue;
       this.stage(file);
-      this.#write(file, (fd) => writeWithHoles(fd, offset, part, this.#options.punchHole));
+      this.#withFile(file, (fd) => writeBytes(fd, offset, [part], writeCalls));
     }
     this.#got(piece);
   }
@@ -217,7 +216,7 @@ export class StagedFiles {
     const length = version.info.files.lengthOf(index);
     disks.create(version.pathOf(index), this.nameOf(index), (at) => closeSync(openSync(at, 'wx', PRIVATE_FILE)));
     try {
-      this.#write(index, (fd) => {
+      this.#withFile(index, (fd) => {
         ftruncateSync(fd, length);
         if (this.borrowed(index) && !this.#copyVerified(index, fd)) ftruncateSync(fd, 0);
         ftruncateSync(fd, length);
@@ -353,7 +352,7 @@ export class StagedFiles {
 
   /** @returns false if the borrowed file has changed */
   #copyVerified(index: number, fd: number): boolean {
-    const { version, punchHole } = this.#options;
+    const { version, writeCalls } = this.#options;
     const { files, pieceLength } = version.info;
     const offset = files.offsetOf(index);
     const length = files.lengthOf(index);
@@ -363,13 +362,13 @@ export class StagedFiles {
       const end = Math.min(length, (piece + 1) * pieceLength - offset);
       return inSteps(start, end - start, (at, bytes) => {
         const isRead = this.#readFile(index, at, bytes);
-        if (isRead) writeWithHoles(fd, at, bytes, punchHole);
+        if (isRead) writeBytes(fd, at, [bytes], writeCalls);
         return isRead;
       });
     });
   }
 
-  #write(index: number, act: (fd: number) => void): void {
+  #withFile(index: number, act: (fd: number) => void): void {
     const fd = openSync(this.pathOf(index), 'r+');
     try {
       act(fd);

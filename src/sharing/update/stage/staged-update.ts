@@ -7,11 +7,12 @@ import type { OnEdit, OnReplaced } from '../../../peer/base/file-policy.ts';
 import { mayBeDatabase, requireMovable } from '../../../peer/disk/databases/open-databases.ts';
 import { applyAttributes } from '../../../peer/disk/disk-attributes.ts';
 import { type AttributeName, FileError } from '../../../peer/disk/file-layer.ts';
-import type { IsHole, PunchHole } from '../../../peer/disk/holes.ts';
+import type { IsHole } from '../../../peer/disk/holes.ts';
 import { requireClosed } from '../../../peer/disk/open-files.ts';
 import { type Place, pathOfPlace } from '../../../peer/disk/place.ts';
 import { look, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '../../../peer/disk/real-tree.ts';
 import { condensed } from '../../../peer/disk/tree/not-copied.ts';
+import type { WriteCalls } from '../../../peer/disk/write-bytes.ts';
 import { isPublishers } from '../../../peer/store/ownership/owner.ts';
 import { audienceOf } from '../../../peer/store/reuse/earlier-messages.ts';
 import type { UserModified } from '../../../peer/store/storage-messages.ts';
@@ -37,8 +38,7 @@ import { StagedFiles } from './staged-files.ts';
 import { stageTree } from './staged-links.ts';
 import { WithheldCopies } from './withheld-copies.ts';
 
-export interface UpdateCalls extends SwitchCalls {
-  readonly punchHole?: PunchHole | undefined;
+export interface UpdateCalls extends SwitchCalls, WriteCalls {
   readonly isHole?: IsHole | undefined;
 }
 
@@ -114,7 +114,7 @@ export class StagedUpdate {
     const isAdded = (path: string) => this.old.isAdded(path);
     const mayBorrow = (index: number, origin: string) => this.#mayBorrow(index, origin);
     const { disks } = work;
-    const { punchHole, isHole } = calls;
+    const { isHole } = calls;
     this.files = new StagedFiles({
       version: this.next,
       delta: this.#delta,
@@ -123,7 +123,7 @@ export class StagedUpdate {
       disks,
       mayBorrow,
       isAdded,
-      punchHole,
+      writeCalls: calls,
       isHole,
     });
   }

@@ -82,7 +82,7 @@ export class TestPlace {
           if (doubtful.has(piece) && locked.check(piece)) continue;
           if (spared.delete(piece)) continue;
           this.work.fetched++;
-          await locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
+          await locked.write(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
         }
         this.beforeSwitch();
         const finished = await locked.finish(undefined);
@@ -107,7 +107,7 @@ export class TestPlace {
       });
       look(locked);
       for (const piece of pieces)
-        await locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
+        await locked.write(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
     });
   }
 

@@ -1,0 +1,12 @@
+import type { ChunkStore } from '../chunk-store.ts';
+
+/** Writes verified pieces, and ends each full group at once. */
+export function writePieces(store: ChunkStore, pieces: ReadonlyMap<number, Uint8Array>): void {
+  store.writer.write(pieces, () => {
+    if (store.isGroupFull) store.flush();
+  });
+}
+
+export function writePiece(store: ChunkStore, piece: number, bytes: Uint8Array): void {
+  writePieces(store, new Map([[piece, bytes]]));
+}

@@ -1,0 +1,10 @@
+import { type PoolCalls, poolCalls } from '../../peer/store/pool/pool-calls.ts';
+import type { Scope } from '../../runtime/scope.ts';
+
+/** Returns the calls of the client's pool, and those for updates. */
+export function extendedPoolCalls(scope: Scope): PoolCalls {
+  return poolCalls(scope, {
+    stage: async () => (await import('./stage/stage-calls.ts')).stageCalls(scope),
+    removal: async () => (await import('./switch/removal-calls.ts')).REMOVAL_CALLS,
+  });
+}

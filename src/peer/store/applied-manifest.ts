@@ -9,7 +9,7 @@ import { applyTree, ownLinks, removeTree, type TreeRoot, unlockFolders } from '.
 import { refusedLinks, type TorrentTree, torrentTree } from '../disk/tree/torrent-tree.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { appliedHash } from './applied-hash.ts';
-import type { ChunkStore } from './chunk-store.ts';
+import type { ChunkStore } from './piece-store.ts';
 import type { Applied, PeerDatabase } from './database.ts';
 import { SourceAttributes } from './source-attributes.ts';
 

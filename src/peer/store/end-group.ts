@@ -5,8 +5,8 @@ import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { atOnce, inSlices, type Steps } from '../../runtime/steps.ts';
 import type { FilePath } from '../disk/file-layer.ts';
-import { LostChunksError } from './chunk-rows.ts';
-import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
+import { LostChunksError } from './piece-rows.ts';
+import type { ChunkWriter, StoreParts } from './piece-writer.ts';
 
 /** About two milliseconds. */
 const FILES_PER_STEP = 64;

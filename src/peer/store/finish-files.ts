@@ -1,7 +1,7 @@
 import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 
-import type { StoreParts } from './chunk-writer.ts';
+import type { StoreParts } from './piece-writer.ts';
 import type { SourceAttributes } from './source-attributes.ts';
 
 // Gives complete files their attributes and their final names. `index` is a file's index in the torrent.

@@ -6,7 +6,7 @@ import { formatBytes } from '../../runtime/text/format-bytes.ts';
 import { type ManifestChunks, ZEROS } from '../base/manifest/manifest.ts';
 import { FileError } from '../disk/file-layer.ts';
 import { allocatedBytes, freeBytes } from '../disk/free-space.ts';
-import type { ChunkStore } from './chunk-store.ts';
+import type { ChunkStore } from './piece-store.ts';
 import { isZeroPiece } from './piece-hash.ts';
 
 export interface SpaceQuery {

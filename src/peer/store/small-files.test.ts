@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
 import { DiskFiles } from '../disk/disk-files.ts';
 import { stateIn, stateTable } from '../disk/state-table.ts';
-import { ChunkStore } from './chunk-store.ts';
+import { ChunkStore } from './piece-store.ts';
 import { PeerDatabase } from './database.ts';
 import { statesOf, testContent } from './testing/test-content.ts';
 import { writePiece } from './testing/write-pieces.ts';

@@ -9,7 +9,7 @@ import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
 import { areKnownZeros, knownZeros } from '../base/zeros.ts';
 import { peer } from '../content/testing/test-managers.ts';
-import { ChunkRows } from './chunk-rows.ts';
+import { ChunkRows } from './piece-rows.ts';
 import { PeerDatabase } from './database.ts';
 import { PlacedContent } from './placed-content.ts';
 import { MIB, noise, publish } from './reuse/testing/test-versions.ts';

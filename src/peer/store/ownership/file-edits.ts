@@ -3,7 +3,7 @@ import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { FileLayer } from '../../disk/file-layer.ts';
-import type { ChunkRows, DoubtedChunks } from '../chunk-rows.ts';
+import type { ChunkRows, DoubtedChunks } from '../piece-rows.ts';
 import type { KnownFiles } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import type { FileNews } from '../storage-messages.ts';

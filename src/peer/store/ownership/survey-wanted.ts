@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isSameState } from '../../disk/file-layer.ts';
 import { codeOf } from '../../disk/system-errors.ts';
-import type { StoreParts } from '../chunk-writer.ts';
+import type { StoreParts } from '../piece-writer.ts';
 import type { FileSurvey } from '../storage-messages.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 

@@ -1,6 +1,6 @@
 import { fileSpans, isEmptyFile, piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
-import type { StoreParts } from '../chunk-writer.ts';
+import type { StoreParts } from '../piece-writer.ts';
 import { readContent, readerOf } from '../content-reader.ts';
 import type { FileConditions, UserModified, UserModifiedFile } from '../storage-messages.ts';
 import { unlessFileError } from '../unless-file-error.ts';

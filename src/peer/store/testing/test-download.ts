@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { PEER_FILE } from '../../base/peer-file.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
-import { ChunkStore, type ChunkStoreOptions } from '../chunk-store.ts';
+import { ChunkStore, type ChunkStoreOptions } from '../piece-store.ts';
 import { PeerDatabase } from '../database.ts';
 import { hashOfPiece } from '../piece-hash.ts';
 import { currentPath } from './part-path.ts';

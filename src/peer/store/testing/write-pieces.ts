@@ -1,4 +1,4 @@
-import type { ChunkStore } from '../chunk-store.ts';
+import type { ChunkStore } from '../piece-store.ts';
 
 /** Writes verified pieces, and ends each full group at once. */
 export function writePieces(store: ChunkStore, pieces: ReadonlyMap<number, Uint8Array>): void {

@@ -3,7 +3,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import type { FileCalls } from '../../disk/disk-files.ts';
 import type { Place } from '../../disk/place.ts';
 import type { StateTable } from '../../disk/state-table.ts';
-import { ChunkStore } from '../chunk-store.ts';
+import { ChunkStore } from '../piece-store.ts';
 import { passInfo } from '../content-info.ts';
 import type { PeerDatabase } from '../database.ts';
 import { type ContentToOpen, notOpen, type OpenedContent } from '../storage-messages.ts';

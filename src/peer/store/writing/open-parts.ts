@@ -11,7 +11,7 @@ import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-
 import type { StateTable } from '../../disk/state-table.ts';
 import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
-import { ChunkStore } from '../chunk-store.ts';
+import { ChunkStore } from '../piece-store.ts';
 import { infoSavedAs } from '../content-info.ts';
 import type { PeerDatabase, Saved } from '../database.ts';
 import { earlierVersions } from '../earlier-version.ts';

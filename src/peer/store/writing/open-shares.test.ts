@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
-import { ChunkStore } from '../chunk-store.ts';
+import { ChunkStore } from '../piece-store.ts';
 import { makeTorrent } from '../create-torrent/make-torrent.ts';
 import { PeerDatabase } from '../database.ts';
 import { readMetainfo } from '../local-metainfo.ts';

@@ -12,7 +12,7 @@ import type { DiskFiles } from '../../disk/disk-files.ts';
 import type { DirectWrites } from '../../disk/linux-direct-write.ts';
 import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import type { AppliedManifest } from '../applied-manifest.ts';
-import type { ChunkStore } from '../chunk-store.ts';
+import type { ChunkStore } from '../piece-store.ts';
 import type { PeerDatabase } from '../database.ts';
 import { hasIgnoredLinks } from '../migrations/ignored-links.ts';
 import { hasHash, hashOfPiece } from '../piece-hash.ts';

@@ -3,7 +3,7 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { FileError, type NewFile } from '../disk/file-layer.ts';
 import { findHoles } from '../disk/holes.ts';
-import { type ChunkRun, runsOf } from './chunk-runs.ts';
+import { type ChunkRun, runsOf } from './piece-runs.ts';
 import type { ModesAndTimes } from './modes-and-times.ts';
 import type { FileEdits, StoreFiles } from './ownership/file-edits.ts';
 import type { FinalNames } from './ownership/final-names.ts';

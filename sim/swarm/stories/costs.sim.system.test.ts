@@ -79,7 +79,7 @@ simulate('shares that nobody asks for have no parts for transfers, and most have
   const after = liveObjects();
   const added = (name) => after.get(name) - before.get(name);
   assert.ok(added('Connections') <= 0, `${added('Connections')} contents have connections`);
-  assert.ok(added('ChunkStore') <= 2, `${added('ChunkStore')} contents have a store`);
+  assert.ok(added('PieceStore') <= 2, `${added('PieceStore')} contents have a store`);
   const perShare = after.keys().reduce((sum, name) => sum + added(name), 0) / shares;
   assert.ok(perShare <= MOST_OBJECTS_PER_SHARE, `${perShare} objects per share`);
 

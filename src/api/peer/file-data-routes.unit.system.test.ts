@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LOOK_MS } from '../../peer/store/ownership/sealed-files.ts';
+import { RECHECK_MS } from '../../peer/store/ownership/sealed-files.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 
@@ -105,7 +105,7 @@ test('does not send an edit to a finished file of an incomplete download, and re
   const get = () => fetch(`${peer.url}${at}/data/lesson/a.txt`);
   assert.deepEqual(Buffer.from(await (await get()).arrayBuffer()), await readFile(seeder.path('lesson/a.txt')));
   await writeFile(peer.path('downloads/lesson/a.txt'), 'my private note', { flag: 'r+' });
-  await sleep(LOOK_MS + 1);
+  await sleep(RECHECK_MS + 1);
   const refused = await get();
   assert.deepEqual([refused.status, JSON.parse(await refused.text()).error.code], [422, 'CHANGED']);
   const { state, reasonCode } = (await peer.ask('GET', at)).body;

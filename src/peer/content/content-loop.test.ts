@@ -19,7 +19,7 @@ const files = testContent(
 );
 /** New announces wait for the farewell, which waits this long for a tracker. */
 const FAREWELL_MS = 1_000;
-const STEPS = ['doubtAll', 'check', 'claim', 'finish'] as const;
+const STEPS = ['markAllUnverified', 'check', 'claim', 'finish'] as const;
 const COMMANDS = {
   pause: (content: PeerContent) => content.pause(),
   resume: (content: PeerContent) => content.resume(),

@@ -127,7 +127,7 @@ export class DiskFiles implements FileLayer {
   }
 
   stat(path: FilePath): FileState | undefined {
-    const stats = this.#look(this.#locate(path), requireFile);
+    const stats = this.#stat(this.#locate(path), requireFile);
     return stats && stateOf(stats);
   }
 
@@ -135,7 +135,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locate(path);
     const { fullPath } = file;
     return this.#guard(fullPath, () => {
-      const stats = this.#folders.has(file) ? file.look(fullPath, { throwIfNoEntry: false }) : undefined;
+      const stats = this.#folders.has(file) ? file.stat(fullPath, { throwIfNoEntry: false }) : undefined;
       if (stats) requireFile(fullPath, stats);
       return stats?.size;
     });
@@ -144,7 +144,7 @@ export class DiskFiles implements FileLayer {
   identify(path: FilePath, kind: 'file' | 'folder' = 'file'): FileIdentity | undefined {
     const file = this.#locate(path);
     return this.#guard(file.fullPath, () => {
-      const stats = this.#look(file, kind === 'file' ? requireFile : requireFolder);
+      const stats = this.#stat(file, kind === 'file' ? requireFile : requireFolder);
       if (!stats) return undefined;
       const owner = Number(stats.uid);
       const isOfStranger = owner !== (process.geteuid?.() ?? owner) && owner !== statSync(file.folder).uid;
@@ -154,7 +154,7 @@ export class DiskFiles implements FileLayer {
 
   remove(path: FilePath): void {
     const file = this.#locateToChange(path);
-    if (!this.#look(file, requireFile)) return;
+    if (!this.#stat(file, requireFile)) return;
     this.#guard(file.fullPath, () => {
       this.#forget(file.fullPath);
       unlinkSync(file.fullPath);
@@ -177,7 +177,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locateToChange(path);
     const { fullPath, folder } = file;
     this.#guard(fullPath, () => {
-      if (!this.#look(file)?.isDirectory() || readdirSync(fullPath).length > 0) return;
+      if (!this.#stat(file)?.isDirectory() || readdirSync(fullPath).length > 0) return;
       this.#folders.forget();
       rmdirSync(fullPath);
       this.#changedFolders.add(folder);
@@ -388,10 +388,10 @@ export class DiskFiles implements FileLayer {
   }
 
   /** Returns undefined if nothing is there. @param check throws if it is of the wrong kind */
-  #look(file: Located, check?: (fullPath: string, stats: BigIntStats) => void): BigIntStats | undefined {
+  #stat(file: Located, check?: (fullPath: string, stats: BigIntStats) => void): BigIntStats | undefined {
     return this.#guard(file.fullPath, () => {
       if (!this.#folders.has(file)) return undefined;
-      const stats = file.look(file.fullPath, { bigint: true, throwIfNoEntry: false });
+      const stats = file.stat(file.fullPath, { bigint: true, throwIfNoEntry: false });
       if (stats) check?.(file.fullPath, stats);
       return stats;
     });
@@ -444,13 +444,13 @@ export class DiskFiles implements FileLayer {
     if (!this.#folders.has(file)) throw missing(fullPath);
     // Opening something else for reading does no harm, so reads save the first of the two checks.
     if (purpose !== 'read' || !NEVER_FOLLOWS) {
-      const there = file.look(fullPath, { throwIfNoEntry: false });
+      const there = file.stat(fullPath, { throwIfNoEntry: false });
       if (!there) throw missing(fullPath);
       requireFile(fullPath, there);
     }
     const isWritable = purpose !== 'read' && !this.#readOnly;
     const access = isWritable ? constants.O_RDWR : constants.O_RDONLY;
-    const fd = openSync(fullPath, access | (file.look === lstatSync ? SAFE_FLAGS : FOLLOWING_FLAGS));
+    const fd = openSync(fullPath, access | (file.stat === lstatSync ? SAFE_FLAGS : FOLLOWING_FLAGS));
     try {
       // The file may have been replaced between the check and the opening.
       const stats = fstatSync(fd, { bigint: true });
@@ -472,8 +472,8 @@ export class DiskFiles implements FileLayer {
     const folder = this.#last && areNeighbours(this.#last.path, path) ? this.#last.folder : this.#folderOf(path);
     const fullPath =
       this.#copies?.get(path.join('/')) ?? (path.length > 1 ? folder + sep : this.#inside) + path[path.length - 1];
-    const look = this.#folders.mayBeLink(path.length - 1) ? statSync : lstatSync;
-    this.#last = { path, fullPath, look, folder };
+    const stat = this.#folders.mayBeLink(path.length - 1) ? statSync : lstatSync;
+    this.#last = { path, fullPath, stat, folder };
     return this.#last;
   }
 
@@ -521,7 +521,7 @@ interface Located {
   readonly path: FilePath;
   readonly fullPath: string;
   /** `statSync` if the file itself may be a link. */
-  readonly look: typeof lstatSync;
+  readonly stat: typeof lstatSync;
   /** The folder that contains it. */
   readonly folder: string;
 }

@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { isSameEntry, look } from './real-tree.ts';
+import { isSameEntry, lstat } from './real-tree.ts';
 import { orNothing } from './system-errors.ts';
 
 /** One file descriptor. A process may have several for one file. */
@@ -16,9 +16,9 @@ const LSOF_TIMEOUT_MS = 20_000;
 /** The mode of a link in `/proc/PID/fd` shows how its file was opened. */
 const OWNER_WRITES = 0o200;
 
-/** Returns undefined if the system does not list open files. It looks at every process, so call it rarely. */
+/** Returns undefined if the system does not list open files. It inspects every process, so call it rarely. */
 export function holdersOf(path: string): Holder[] | undefined {
-  if (!orNothing(() => look(path))) return [];
+  if (!orNothing(() => lstat(path))) return [];
   return process.platform === 'linux' ? holdersInProc(path) : holdersByLsof(path);
 }
 
@@ -32,7 +32,7 @@ export function pathsOpenInOthers(): Set<string> {
   return paths;
 }
 
-/** Yields the descriptors of all processes that this user may look at. Linux only. */
+/** Yields the descriptors of all processes that this user may inspect. Linux only. */
 export function* descriptors(): Generator<{ readonly pid: string; readonly fd: string; readonly link: string }> {
   const pids = orNothing(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? [];
   for (const pid of pids) {
@@ -43,7 +43,7 @@ export function* descriptors(): Generator<{ readonly pid: string; readonly fd: s
 
 function holdersInProc(path: string): Holder[] | undefined {
   if (!existsSync('/proc/self/fd')) return undefined;
-  const file = look(path);
+  const file = lstat(path);
   const name = basename(path);
   // The path differs in a container, so the inode decides. The name comes first, because `stat` hangs on a dead server.
   const leadsToFile = (link: string): boolean =>

@@ -1,6 +1,6 @@
 import { type BigIntStats, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { look } from './real-tree.ts';
+import { lstat } from './real-tree.ts';
 import { orNothing } from './system-errors.ts';
 
 /** Anything on the disk that is no folder. */
@@ -11,7 +11,7 @@ export interface FileOnDisk {
 
 /** Yields all files and links at or below a path, ordered by name. It follows no link, and skips what it cannot read. */
 export function* filesBelow(path: string): Generator<FileOnDisk> {
-  const stats = orNothing(() => look(path));
+  const stats = orNothing(() => lstat(path));
   if (stats && !stats.isDirectory()) yield { path, stats };
   const names = stats?.isDirectory() ? orNothing(() => readdirSync(path)) : undefined;
   for (const name of names?.sort() ?? []) yield* filesBelow(join(path, name));

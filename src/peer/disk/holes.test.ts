@@ -14,7 +14,7 @@ import { MIN_HOLE_BYTES } from './holes.ts';
 
 const native = (await loadNative(() => import('./linux-file-calls.ts'))) ?? {};
 const IMAGE = Buffer.concat([randomBytes(PIECE), Buffer.alloc(40 * PIECE), randomBytes(PIECE), Buffer.alloc(PIECE)]);
-/** The first file makes all chunks end in the middle of the image's blocks. */
+/** The first file makes all pieces end in the middle of the image's blocks. */
 const FILES = { a: 'odd', image: IMAGE };
 const MOST_BYTES = 2 * PIECE + 2 * MIN_HOLE_BYTES;
 

@@ -138,10 +138,10 @@ function hold(db: DatabaseSync): LockingMachine | undefined {
 }
 
 /** Names a machine in the file, unless somebody holds the lock. @returns as `hold` */
-function rename(db: DatabaseSync, { name, boot }: LockingMachine, patienceMs: number): LockingMachine | undefined {
+function rename(db: DatabaseSync, { name, boot }: LockingMachine, timeoutMs: number): LockingMachine | undefined {
   if (db.isTransaction) db.exec('ROLLBACK');
   try {
-    db.exec(`PRAGMA busy_timeout = ${patienceMs}; BEGIN EXCLUSIVE`);
+    db.exec(`PRAGMA busy_timeout = ${timeoutMs}; BEGIN EXCLUSIVE`);
   } catch (error) {
     if (lockError('', error).code !== 'IN_USE') throw error;
     return hold(db);

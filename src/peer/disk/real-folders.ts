@@ -7,11 +7,11 @@ import type { FilePath, FollowedLinks } from './file-layer.ts';
 import { codeOf } from './system-errors.ts';
 
 /**
- * A path that was found to be a folder is not checked again for this long, which is about the time that a chunk of many
+ * A path that was found to be a folder is not checked again for this long, which is about the time that a piece of many
  * small files takes. An attacker fast enough to use this gap could also slip in between the check and the opening of a
  * file.
  */
-const LOOK_MS = 5;
+const RECHECK_MS = 5;
 
 /** A file of the content, and the path of the folder that contains it. */
 interface FileInFolder {
@@ -27,11 +27,11 @@ export class RealFolders {
   readonly #now: () => number;
   readonly #top: string;
   readonly #follows: FollowedLinks | undefined;
-  /** Folders that were checked since `#lookedAtMs` and are not links. */
+  /** Folders that were checked since `#checkedAtMs` and are not links. */
   readonly #seen = new LazySet<string>();
   /** Folders that were found missing since then, or whose parent was. */
   readonly #missing = new LazySet<string>();
-  #lookedAtMs = 0;
+  #checkedAtMs = 0;
 
   constructor(top: string, follows?: FollowedLinks, now = SYSTEM_CLOCK.now) {
     this.#now = now;
@@ -47,18 +47,18 @@ export class RealFolders {
   /** Returns whether all folders of the file's path exist. */
   has({ path, folder }: FileInFolder): boolean {
     const now = this.#now();
-    if (now - this.#lookedAtMs >= LOOK_MS) {
+    if (now - this.#checkedAtMs >= RECHECK_MS) {
       this.forget();
-      this.#lookedAtMs = now;
+      this.#checkedAtMs = now;
     }
     if (this.#seen.has(folder)) return true;
     if (this.#missing.has(folder)) return false;
-    const isThere = this.#look(path);
+    const isThere = this.#inspect(path);
     (isThere ? this.#seen : this.#missing).add(folder);
     return isThere;
   }
 
-  #look(path: FilePath): boolean {
+  #inspect(path: FilePath): boolean {
     let folder = this.#top;
     for (let depth = 0; depth < path.length - 1; depth++) {
       folder = inside(folder, path[depth]);
@@ -100,7 +100,7 @@ export class RealFolders {
   }
 }
 
-/** Names in torrents need no normalizing, which would cost as much as the look itself. */
+/** Names in torrents need no normalizing, which would cost as much as the system call itself. */
 function inside(folder: string, name: string): string {
   return folder.endsWith(sep) ? folder + name : folder + sep + name;
 }

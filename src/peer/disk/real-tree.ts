@@ -52,7 +52,7 @@ const REFUSALS: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP',
 /** With these errors, disks and systems say that they have no such links, or none for this user or this file. */
 const NO_LINKS: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK', 'EISDIR']);
 
-export function look(path: string | Buffer): BigIntStats | undefined {
+export function lstat(path: string | Buffer): BigIntStats | undefined {
   try {
     return lstatSync(path, { bigint: true, throwIfNoEntry: false });
   } catch (error) {
@@ -101,7 +101,7 @@ export function unlock(path: string | Buffer, stats: BigIntStats): boolean {
 
 /** Unlocks a folder for a moment. */
 export function whileWritable<Result>(folder: string | Buffer, act: () => Result): Result {
-  const stats = look(folder);
+  const stats = lstat(folder);
   const wasLocked = stats?.isDirectory() && unlock(folder, stats);
   try {
     return act();
@@ -129,7 +129,7 @@ export function unlessUnsupported(link: () => void): boolean {
 /** Gives a file or link a second name. @returns false if the disk does not allow that */
 export function tryLink(from: string, to: string): boolean {
   // macOS would give the name to the target of a link.
-  if (process.platform !== 'linux' && look(from)?.isSymbolicLink()) return false;
+  if (process.platform !== 'linux' && lstat(from)?.isSymbolicLink()) return false;
   return unlessUnsupported(() => linkSync(from, to));
 }
 
@@ -137,7 +137,7 @@ export function tryLink(from: string, to: string): boolean {
 export function syncEntries(paths: readonly (string | Buffer)[], { syncFileSystem }: SwitchCalls): void {
   const synced = new Set<bigint>();
   for (const path of paths as readonly string[]) {
-    const stats = look(path);
+    const stats = lstat(path);
     if (!stats || synced.has(stats.dev) || !(stats.isDirectory() || stats.isFile())) continue;
     if (paths.length >= SYNC_ALL_FROM && syncFileSystem && withOpen(path, (fd) => syncFileSystem(fd, path)))
       synced.add(stats.dev);
@@ -160,7 +160,7 @@ export function withOpen<Result>(path: string | Buffer, act: (fd: number, stats:
 export class RealTree {
   readonly #top: string;
   readonly #root: string;
-  /** Whether each path that was looked at is a real folder. */
+  /** Whether each path that was inspected is a real folder. */
   readonly #folders = new Map<string, boolean>();
 
   /** @param top where the folder with the path `root` is; by default the download folder, whose path is '' */
@@ -178,15 +178,15 @@ export class RealTree {
     return this.#root === '' || path === this.#root || path.startsWith(`${this.#root}/`);
   }
 
-  look(path: string): BigIntStats | undefined {
-    return path === this.#root || this.isFolder(parentOf(path)) ? look(this.at(path)) : undefined;
+  lstat(path: string): BigIntStats | undefined {
+    return path === this.#root || this.isFolder(parentOf(path)) ? lstat(this.at(path)) : undefined;
   }
 
   isFolder(path: string): boolean {
     let isFolder = this.#folders.get(path);
     if (isFolder === undefined) {
       // The download folder may be a link, since the user chose it.
-      isFolder = path === '' || (this.look(path)?.isDirectory() ?? false);
+      isFolder = path === '' || (this.lstat(path)?.isDirectory() ?? false);
       this.#folders.set(path, isFolder);
     }
     return isFolder;
@@ -196,7 +196,7 @@ export class RealTree {
   makeFolder(path: string, mode?: number, makeRoom?: (path: string) => void): void {
     if (this.isFolder(path)) return;
     if (path !== this.#root) this.makeFolder(parentOf(path), undefined, makeRoom);
-    const there = look(this.at(path));
+    const there = lstat(this.at(path));
     if (!there?.isDirectory()) {
       if (there) makeRoom?.(path);
       mkdirSync(this.at(path), { mode: mode ?? 0o777 });

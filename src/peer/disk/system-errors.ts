@@ -3,10 +3,10 @@ export function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? '';
 }
 
-/** Returns undefined if a look at the disk fails. Use it only where the reason makes no difference. */
-export function orNothing<Result>(look: () => Result): Result | undefined {
+/** Returns undefined if a inspect the disk fails. Use it only where the reason makes no difference. */
+export function orNothing<Result>(read: () => Result): Result | undefined {
   try {
-    return look();
+    return read();
   } catch {
     return undefined;
   }

@@ -9,13 +9,13 @@ import { applyTree, ownLinks, removeTree, type TreeRoot, unlockFolders } from '.
 import { refusedLinks, type TorrentTree, torrentTree } from '../disk/tree/torrent-tree.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { appliedHash } from './applied-hash.ts';
-import type { ChunkStore } from './piece-store.ts';
 import type { Applied, PeerDatabase } from './database.ts';
+import type { PieceStore } from './piece-store.ts';
 import { SourceAttributes } from './source-attributes.ts';
 
 export interface AppliedManifestOptions {
   readonly database: PeerDatabase;
-  readonly store: ChunkStore;
+  readonly store: PieceStore;
   /** With the paths that its files have on this disk. */
   readonly info: ContentInfo;
   /** The real path of the download folder. */
@@ -56,7 +56,7 @@ export class AppliedManifest {
     this.#hash = options.database.manifestHash(this.#sha1);
     this.#applied = this.#wanted === undefined ? undefined : options.database.applied(this.#sha1);
     // Hashing may complete a part.
-    if (options.store.doubtful.count > 0) this.#tellStore();
+    if (options.store.unverified.count > 0) this.#tellStore();
   }
 
   /** True if there is nothing to apply. */
@@ -90,10 +90,10 @@ export class AppliedManifest {
     this.#tellStore();
   }
 
-  /** Call this before files are written, once no chunk is doubtful. */
+  /** Call this before files are written, once no piece is unverified. */
   *prepare(): Steps {
     const { store, info } = this.#options;
-    if (this.#wanted === undefined || store.doubtful.count > 0) return;
+    if (this.#wanted === undefined || store.unverified.count > 0) return;
     if (!this.isDone) yield* this.load();
     this.#tellStore();
     if (this.isDone && !store.isUnfinished) return;
@@ -108,7 +108,7 @@ export class AppliedManifest {
   }
 
   /**
-   * The last step of a download, after `ChunkStore.finish`.
+   * The last step of a download, after `PieceStore.finish`.
    * @returns the folders and links that differ from their sources
    */
   *finish(): Steps<NotCopied[]> {

@@ -67,7 +67,7 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
     assert.deepEqual(await copy.complete(), []);
     assertExact(copy);
     assert.deepEqual([copy.reports, await copy.read()], [[[]], copy.tree.data]);
-    assert.equal((await copy.open()).doubtful.count, 0);
+    assert.equal((await copy.open()).unverified.count, 0);
     await copy.storage.remove(copy.sha1, true);
     assert.deepEqual(readdirSync(copy.folder), []);
   });
@@ -81,8 +81,8 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
       await copy.giveManifest();
       assert.equal(timeOf(copy.path('photo')), PHOTO_US);
       if (pieces.length === 1) assert.equal(modeOf(copy.part('private/large')), 0o600);
-      const { doubtful, isSettled } = await copy.begin();
-      assert.deepEqual([doubtful.count, isSettled, await copy.complete()], [0, false, []]);
+      const { unverified, isSettled } = await copy.begin();
+      assert.deepEqual([unverified.count, isSettled, await copy.complete()], [0, false, []]);
       assertExact(copy);
     }
   });

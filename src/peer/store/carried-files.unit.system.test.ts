@@ -40,9 +40,9 @@ async function secondVersion(t: TestContext, meanwhile: string) {
 }
 
 describe('The next version of a shared folder', () => {
-  it('looks at the files that were hashed for it', async (t) => {
-    const { have, doubtful } = await secondVersion(t, 'a');
-    assert.deepEqual([[...have], [...doubtful]], [[1, 2], [0]]);
+  it('inspects the files that were hashed for it', async (t) => {
+    const { have, unverified } = await secondVersion(t, 'a');
+    assert.deepEqual([[...have], [...unverified]], [[1, 2], [0]]);
   });
 
   it('needs no hashing after a restart, even if a version before it has failed', async (t) => {
@@ -54,7 +54,7 @@ describe('The next version of a shared folder', () => {
     assert.ok((await storage.of(content.sha1).open(content, 3)).have.isFull);
   });
 
-  it('does not look at the others, and still sends no edit of them, not even after a restart', async (t) => {
+  it('does not inspect the others, and still sends no edit of them, not even after a restart', async (t) => {
     const { storage, content, have } = await secondVersion(t, 'b');
     assert.ok(have.isFull);
     const into = new Uint8Array(new SharedArrayBuffer(PIECE));
@@ -62,6 +62,6 @@ describe('The next version of a shared folder', () => {
     assert.equal(storage.of(content.sha1).readCached(PIECE, into), false);
     await assert.rejects(storage.of(content.sha1).read(PIECE, into), { code: 'CHANGED' });
     await storage.closeContent(content.sha1);
-    assert.deepEqual([...(await storage.of(content.sha1).open(content, 3)).doubtful], [1]);
+    assert.deepEqual([...(await storage.of(content.sha1).open(content, 3)).unverified], [1]);
   });
 });

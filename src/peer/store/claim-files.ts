@@ -2,13 +2,13 @@ import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import { knownZeros } from '../base/zeros.ts';
 import { FileError, isSameState } from '../disk/file-layer.ts';
-import { LostChunksError } from './piece-rows.ts';
-import type { ChunkWriter, StoreParts } from './piece-writer.ts';
 import { endGroup } from './end-group.ts';
 import { InTheWayError } from './ownership/in-the-way.ts';
 import { isZeroPiece } from './piece-hash.ts';
+import { LostPiecesError } from './piece-rows.ts';
+import type { PieceWriter, StoreParts } from './piece-writer.ts';
 
-// What must happen to the existing files of a content before its missing chunks can be written.
+// What must happen to the existing files of a content before its missing pieces can be written.
 
 /** Bytes that are copied at a time. */
 const COPY_BYTES = 4 * 1024 * 1024;
@@ -19,7 +19,7 @@ export interface Survey {
   readonly ours: number[];
   /** Files that stay under their names until a part replaces them. */
   readonly replaced: number[];
-  /** Files of the user under a temporary name, which are deleted when their first chunk arrives. */
+  /** Files of the user under a temporary name, which are deleted when their first piece arrives. */
   readonly dropped: number[];
 }
 
@@ -28,7 +28,7 @@ type Finding = ReturnType<StoreParts['own']['survey']> | 'complete';
 
 /**
  * Finds out what to do with each file. Changes no file.
- * @param wanted chunks that will be downloaded if they are missing
+ * @param wanted pieces that will be downloaded if they are missing
  * @param overwrite see `ClaimChoices`
  * @throws {InTheWayError} for the user's files that are in the way; {@link FileError} FOLDER_EXISTS
  */
@@ -74,14 +74,14 @@ function surveyFile(store: StoreParts, index: number, overwrite: boolean): Findi
   const isWanted = store.isWanted(index);
   const isPart = names.isPart(index);
   if (isPart && isWanted) finalNames.requireFree(index, overwrite);
-  const hasAllChunks = info.files.lengthOf(index) > 0 && piecesOf(info, index).every((piece) => rows.have.has(piece));
-  if (hasAllChunks && !own.isGivenUp(index)) {
+  const hasAllPieces = info.files.lengthOf(index) > 0 && piecesOf(info, index).every((piece) => rows.have.has(piece));
+  if (hasAllPieces && !own.isGivenUp(index)) {
     edits.judged(index);
     return 'complete';
   }
-  edits.lookAtNumbered(index);
+  edits.inspectNumbered(index);
   const isProtected = edits.isProtected(index);
-  // Unverified bytes in a part are usually from a write that was cut off. The arriving chunk will tell.
+  // Unverified bytes in a part are usually from a write that was cut off. The arriving piece will tell.
   const isLeftToGuard = isPart && !overwrite && edits.isGuarded(index);
   if (isProtected || (!isLeftToGuard && edits.hasOtherBytes(index))) own.giveBack(index);
   const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(index)));
@@ -94,12 +94,12 @@ function surveyFile(store: StoreParts, index: number, overwrite: boolean): Findi
 
 /**
  * Prepares for the files that take the place of others (`Survey`).
- * @returns the chunks that are lost with those
- * @throws {LostChunksError}
+ * @returns the pieces that are lost with those
+ * @throws {LostPiecesError}
  */
 export function replaceFiles(
   store: StoreParts,
-  writer: ChunkWriter,
+  writer: PieceWriter,
   replaced: readonly number[],
   dropped: readonly number[],
 ): number[] {
@@ -107,8 +107,8 @@ export function replaceFiles(
   const correct = (index: number) => piecesOf(info, index).filter((piece) => rows.have.has(piece));
   const lost = new Set(dropped.flatMap(correct));
   const copies = replaced.map((index) => [index, correct(index)] as const);
-  const all = [...new Set([...lost, ...copies.flatMap(([, chunks]) => chunks)])];
-  // Otherwise the end of the group would write rows for these chunks.
+  const all = [...new Set([...lost, ...copies.flatMap(([, copied]) => copied)])];
+  // Otherwise the end of the group would write rows for these pieces.
   if (all.length > 0) endGroup(store, writer);
   rows.drop(all);
   // After a kill, the store looks for no part of a file that has its saved state.
@@ -116,30 +116,30 @@ export function replaceFiles(
   for (const piece of all) {
     if (rows.isSuspect(piece)) lost.add(piece);
     rows.have.remove(piece);
-    writer.forgetChunk(piece);
+    writer.forgetPiece(piece);
   }
   for (const index of dropped) writer.forgetFile(index);
   try {
-    for (const [index, chunks] of copies) {
-      if (!beginReplacement(store, writer, index, chunks)) for (const piece of chunks) lost.add(piece);
+    for (const [index, copied] of copies) {
+      if (!beginReplacement(store, writer, index, copied)) for (const piece of copied) lost.add(piece);
     }
   } catch (error) {
-    throw new LostChunksError(all, error);
+    throw new LostPiecesError(all, error);
   }
   return all.filter((piece) => lost.has(piece) || !writer.count(piece));
 }
 
 /**
- * Begins a part that will replace the user's file, and copies the correct chunks into it. The user's file is only read.
- * @param chunks those of the file that are correct. They must have no rows
+ * Begins a part that will replace the user's file, and copies the correct pieces into it. The user's file is only read.
+ * @param pieces those of the file that are correct. They must have no rows
  * @returns false if the file has changed since they were hashed, so that they are lost
  * @throws {FileError}
  */
 function beginReplacement(
   { info, files, names, own, verified, edits, finalNames }: StoreParts,
-  writer: ChunkWriter,
+  writer: PieceWriter,
   index: number,
-  chunks: readonly number[],
+  copied: readonly number[],
 ): boolean {
   const path = info.files.pathOf(index);
   const offset = info.files.offsetOf(index);
@@ -153,11 +153,11 @@ function beginReplacement(
   if (length > 0) verified.note(index);
   edits.forget(index);
   writer.forgetFile(index);
-  if (chunks.length === 0) return true;
+  if (copied.length === 0) return true;
   if (!isSameState(hashed, files.stat(path))) return false;
   writer.create([index]);
   const buffer = new Uint8Array(Math.min(COPY_BYTES, info.pieceLength, length));
-  for (const piece of chunks) {
+  for (const piece of copied) {
     const end = Math.min(length, (piece + 1) * info.pieceLength - offset);
     const isZeros = isZeroPiece(info, piece);
     for (let at = Math.max(0, piece * info.pieceLength - offset); at < end; at += buffer.length) {

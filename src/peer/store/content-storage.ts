@@ -58,22 +58,22 @@ export interface ContentStorage {
    */
   write(pieces: readonly ArrivedPiece[], isReadSoon?: boolean): Promise<boolean[]>;
 
-  /** Hashes a chunk on the disk. @returns true if it is correct and its files are not too long */
+  /** Hashes a piece on the disk. @returns true if it is correct and its files are not too long */
   check(piece: number): Promise<boolean>;
 
   /**
-   * Marks all chunks as doubtful. The caller must stop sending them as soon as this resolves, and then check each one.
+   * Marks all pieces as unverified. The caller must stop sending them as soon as this resolves, and then check each one.
    */
-  doubtAll(): Promise<void>;
+  markAllUnverified(): Promise<void>;
 
   /**
    * Finishes a complete content: creates its empty files, gives all files their names, applies the manifest, and makes
    * everything durable.
-   * @param looksForChanges whether to look for files that another program changed since their chunks were verified
-   * @returns the chunks of such files, which are now doubtful and must not be sent; if there are none, the content is
+   * @param checksForChanges whether to look for files that another program changed since their pieces were verified
+   * @returns the pieces of such files, which are now unverified and must not be sent; if there are none, the content is
    * complete
    */
-  finish(looksForChanges: boolean): Promise<readonly number[]>;
+  finish(checksForChanges: boolean): Promise<readonly number[]>;
 
   /**
    * Fills `into`, in shared memory, with the content's bytes from `offset`, if they are all in the page cache.

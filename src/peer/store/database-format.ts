@@ -20,7 +20,7 @@ export type FileTable = (typeof FILE_TABLES)[number];
 /**
  * The tables of `peer.db`.
  *
- * - CHUNK: the chunks of each content that are on disk, by the offset of their first byte. A column of type STRING(40)
+ * - CHUNK: the pieces of each content that are on disk, by the offset of their first byte. A column of type STRING(40)
  *   would have numeric affinity and turn a sha1 of digits into a number. The word TEXT in its type prevents that
  *   (sqlite.org/datatype3.html, section 3.1).
  * - TAIL: rows of CHUNK that must be hashed before they are trusted, namely the latest ones, until the peer stops
@@ -39,7 +39,7 @@ export type FileTable = (typeof FILE_TABLES)[number];
  *   the next. A row has a JSON list of 64, from the slot `first` on. `CONTENT.slots` is `Slots` as JSON; NULL if each
  *   file has the slot of its index in the torrent.
  * - FILE: the length and the time of each file when its rows of CHUNK became true. If the file has another state now,
- *   another program changed it. `edited ` before the time marks such a file until its chunks are hashed again, because
+ *   another program changed it. `edited ` before the time marks such a file until its pieces are hashed again, because
  *   its new state may be saved earlier.
  * - SAVED: the name of the content's file or folder, and whether the content was shared from the user's own files.
  *   `follows` is `FollowedLinks`, and NULL if the content is read through no link. A

@@ -13,7 +13,7 @@ const EXPONENT = `1e${'0'.repeat(38)}`;
 const content = (sha1: string) => ({ sha1, folder: '/downloads', metainfo: Uint8Array.of(1, 2, 3) });
 
 describe('The database of a peer', () => {
-  it('pages through any number of chunks, and counts only up to a limit', () => {
+  it('pages through any number of pieces, and counts only up to a limit', () => {
     const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
     const offsets = Array.from({ length: MAX_COUNTED_CHUNKS + 2 }, (_, i) => i * 2 ** 24);
     database.saveContent(content(DIGITS));
@@ -29,7 +29,7 @@ describe('The database of a peer', () => {
     database.close();
   });
 
-  it('keeps the chunks of each content across restarts, whatever its sha1 looks like', () => {
+  it('keeps the pieces of each content across restarts, whatever its sha1 looks like', () => {
     const path = join(temporaryFolder(), 'sub', PEER_FILE);
     const database = PeerDatabase.open(path);
     for (const [at, sha1] of [DIGITS, EXPONENT, 'a'.repeat(40)].entries()) {

@@ -110,7 +110,7 @@ const CONTENT_ROW = `SELECT folder, clean, added, unwanted, renamed, version, la
     owner, slots, torrent_base, manifest_base
   FROM (SELECT ? AS sha1) LEFT JOIN CONTENT USING (sha1) LEFT JOIN SAVED USING (sha1) LEFT JOIN MANIFEST USING (sha1)`;
 
-/** The changes of one transaction to one content. Chunks are given by their offsets. */
+/** The changes of one transaction to one content. Pieces are given by their offsets. */
 export interface ContentChange {
   readonly removeChunks?: Iterable<number>;
   readonly addChunks?: Iterable<number>;
@@ -357,7 +357,7 @@ export class PeerDatabase {
     this.#sql.run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1);
   }
 
-  /** Adds a content without chunks, or changes the folder of an existing one. */
+  /** Adds a content without pieces, or changes the folder of an existing one. */
   saveContent(
     { sha1, folder, metainfo, renamed }: Omit<Content, 'savedAs'>,
     saved?: Saved,
@@ -477,7 +477,7 @@ export class PeerDatabase {
     }
   }
 
-  /** Returns the offsets of the chunks on disk, in ascending order. */
+  /** Returns the offsets of the pieces on disk, in ascending order. */
   chunks(sha1: string): number[] {
     return this.#numbers('SELECT offset AS n FROM CHUNK WHERE sha1 = ? ORDER BY offset', sha1);
   }
@@ -500,7 +500,7 @@ export class PeerDatabase {
     return count > MAX_COUNTED_CHUNKS ? null : count;
   }
 
-  /** Returns the offsets of the chunks that must be hashed before they are trusted, in ascending order. */
+  /** Returns the offsets of the pieces that must be hashed before they are trusted, in ascending order. */
   tail(sha1: string): number[] {
     return this.#numbers('SELECT offset AS n FROM TAIL WHERE sha1 = ? ORDER BY offset', sha1);
   }

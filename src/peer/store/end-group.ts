@@ -1,44 +1,44 @@
-// Ends a group of chunks: syncs its files, writes its rows, and renames the files that are complete. `index` is a file's
+// Ends a group of pieces: syncs its files, writes its rows, and renames the files that are complete. `index` is a file's
 // index in the torrent.
 
 import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { atOnce, inSlices, type Steps } from '../../runtime/steps.ts';
 import type { FilePath } from '../disk/file-layer.ts';
-import { LostChunksError } from './piece-rows.ts';
-import type { ChunkWriter, StoreParts } from './piece-writer.ts';
+import { LostPiecesError } from './piece-rows.ts';
+import type { PieceWriter, StoreParts } from './piece-writer.ts';
 
 /** About two milliseconds. */
 const FILES_PER_STEP = 64;
 
-/** A group that takes no more chunks, and waits for its sync. */
+/** A group that takes no more pieces, and waits for its sync. */
 interface ClosedGroup {
   readonly pieces: readonly number[];
   /** To sync. */
   readonly paths: readonly FilePath[];
   /** In the order of the torrent, in which neighbours share their folder and their page of the database. */
   readonly written: readonly number[];
-  /** Those of `written` that need no later chunk. */
+  /** Those of `written` that need no later piece. */
   readonly complete: ReadonlySet<number>;
 }
 
 /**
- * @param adopted the files to sync, if the group has only chunks that were in their files when the states of those were
+ * @param adopted the files to sync, if the group has only pieces that were in their files when the states of those were
  *   recorded
- * @throws {LostChunksError} if it fails; the store then no longer counts the chunks of the group
+ * @throws {LostPiecesError} if it fails; the store then no longer counts the pieces of the group
  */
-export function endGroup(store: StoreParts, writer: ChunkWriter, adopted?: readonly number[]): void {
+export function endGroup(store: StoreParts, writer: PieceWriter, adopted?: readonly number[]): void {
   const group = closeGroup(store, writer, adopted);
   if (group) endNow(store, writer, group);
 }
 
 /**
  * Like `endGroup`, but lets the next group fill meanwhile, if the disk allows that. Until the promise settles, the store
- * may only be given chunks.
+ * may only be given pieces.
  * @param scope closing it abandons the group, as a crash would
  * @returns undefined if the group has ended already
  */
-export function endGroupInBackground(store: StoreParts, writer: ChunkWriter, scope: Scope): Promise<void> | undefined {
+export function endGroupInBackground(store: StoreParts, writer: PieceWriter, scope: Scope): Promise<void> | undefined {
   const group = closeGroup(store, writer);
   if (!group) return undefined;
   const synced = orLost(store, group.pieces, () => store.files.syncInBackground?.(group.paths));
@@ -57,13 +57,13 @@ export function endGroupInBackground(store: StoreParts, writer: ChunkWriter, sco
   );
 }
 
-function endNow(store: StoreParts, writer: ChunkWriter, group: ClosedGroup): void {
+function endNow(store: StoreParts, writer: PieceWriter, group: ClosedGroup): void {
   orLost(store, group.pieces, () => store.files.sync(group.paths));
   atOnce(afterSync(store, writer, group));
 }
 
 /** Returns undefined if the open group is empty. */
-function closeGroup(store: StoreParts, writer: ChunkWriter, adopted?: readonly number[]): ClosedGroup | undefined {
+function closeGroup(store: StoreParts, writer: PieceWriter, adopted?: readonly number[]): ClosedGroup | undefined {
   const { info, names, rows, own, attributes } = store;
   const pieces = rows.takeGroup();
   if (pieces.length === 0) return undefined;
@@ -77,7 +77,7 @@ function closeGroup(store: StoreParts, writer: ChunkWriter, adopted?: readonly n
   return { pieces, written, complete, paths: (adopted ?? written).map((index) => names.path(index)) };
 }
 
-function* afterSync(store: StoreParts, writer: ChunkWriter, { pieces, written, complete }: ClosedGroup): Steps {
+function* afterSync(store: StoreParts, writer: PieceWriter, { pieces, written, complete }: ClosedGroup): Steps {
   const { info, files, names, rows, verified, edits } = store;
   const finished: number[] = [];
   const check = (index: number) => {
@@ -102,7 +102,7 @@ function* afterSync(store: StoreParts, writer: ChunkWriter, { pieces, written, c
   verified.withoutSaving(arriving(), () => rows.saveStamps());
 }
 
-/** Other calls may have run since the look at the file. If it was edited meanwhile, its former state must show that. */
+/** Other calls may have run since the inspect the file. If it was edited meanwhile, its former state must show that. */
 function rename({ verified, finalNames }: StoreParts, index: number): void {
   const before = verified.stateOf(index);
   finalNames.tryToTake(index);
@@ -119,9 +119,9 @@ function orLost<Result>(store: StoreParts, pieces: readonly number[], act: () =>
 }
 
 /** After a failed sync, the disk may hold anything. Reading the data back from the page cache would prove nothing. */
-function lose({ rows }: StoreParts, pieces: readonly number[], cause: unknown): LostChunksError {
+function lose({ rows }: StoreParts, pieces: readonly number[], cause: unknown): LostPiecesError {
   for (const piece of pieces) rows.have.remove(piece);
-  return new LostChunksError(pieces, cause);
+  return new LostPiecesError(pieces, cause);
 }
 
 function* inSteps(indexes: readonly number[]): Generator<readonly number[]> {
@@ -129,8 +129,8 @@ function* inSteps(indexes: readonly number[]): Generator<readonly number[]> {
     yield indexes.slice(first, first + FILES_PER_STEP);
 }
 
-/** Returns the files that hold these chunks, in the order of the torrent. */
-function filesOf(writer: ChunkWriter, pieces: readonly number[]): number[] {
+/** Returns the files that hold these pieces, in the order of the torrent. */
+function filesOf(writer: PieceWriter, pieces: readonly number[]): number[] {
   const indexes: number[] = [];
   for (const piece of pieces.toSorted((a, b) => a - b)) {
     for (const { file } of writer.spansOf(piece)) if (file !== indexes.at(-1)) indexes.push(file);

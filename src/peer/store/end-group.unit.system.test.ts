@@ -12,9 +12,9 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
 import { DiskFiles } from '../disk/disk-files.ts';
 import { FileError, type FilePath } from '../disk/file-layer.ts';
-import { LostChunksError } from './piece-rows.ts';
-import { ChunkStore } from './piece-store.ts';
 import { PeerDatabase } from './database.ts';
+import { LostPiecesError } from './piece-rows.ts';
+import { PieceStore } from './piece-store.ts';
 import { BackgroundSyncFiles, PowerCutError } from './testing/storage-faults.ts';
 import { type TestContent, testContent } from './testing/test-content.ts';
 import { PIECE as COPY_PIECE, TestCopy } from './testing/test-copy.ts';
@@ -32,7 +32,7 @@ function storeOf(database: PeerDatabase, content: TestContent, scope = Scope.roo
   const { sha1, info, metainfo } = content;
   database.saveContent({ sha1, folder: '/x', metainfo });
   const files = new BackgroundSyncFiles();
-  const open = () => ChunkStore.open({ database, files, info });
+  const open = () => PieceStore.open({ database, files, info });
   const store = open();
   store.claim();
   return {
@@ -54,7 +54,7 @@ function newDatabase(t: TestContext): PeerDatabase {
 }
 
 describe('A group that ends in the background', () => {
-  /** The third file has the chunks 2 and 3. */
+  /** The third file has the pieces 2 and 3. */
   const content = contentOf([PIECE, PIECE, 2 * PIECE, PIECE]);
 
   it('gets rows and final names only after its sync, and the next group fills meanwhile', async (t) => {
@@ -68,7 +68,7 @@ describe('A group that ends in the background', () => {
     await ending;
     assert.deepEqual([rows(), named(), store.groupBytes], [[0, 1, 2], [0, 1], 2 * PIECE]);
     store.flush();
-    assert.deepEqual([rows(), named(), store.doubtChanged()], [[0, 1, 2, 3, 4], [0, 1, 2, 3], []]);
+    assert.deepEqual([rows(), named(), store.markChanged()], [[0, 1, 2, 3, 4], [0, 1, 2, 3], []]);
   });
 
   it('is lost if its sync fails, and so is the open group, whose error that may be', async (t) => {
@@ -106,7 +106,7 @@ describe('A group that ends in the background', () => {
     files.place(store.names.path(1), new Uint8Array(PIECE));
     files.endSync();
     await ending;
-    assert.deepEqual([named(), store.doubtChanged()], [[0], [1]]);
+    assert.deepEqual([named(), store.markChanged()], [[0], [1]]);
   });
 
   it('vouches for no edit that comes between its rows and its renaming', async (t) => {
@@ -122,7 +122,7 @@ describe('A group that ends in the background', () => {
     assert.ok(store.names.isPart(199));
     files.place(store.names.path(199), new Uint8Array(PIECE));
     await ending;
-    assert.deepEqual(store.doubtChanged(), [199]);
+    assert.deepEqual(store.markChanged(), [199]);
   });
 
   it('is abandoned when its scope closes', async (t) => {
@@ -146,7 +146,7 @@ describe('A group that ends in the background', () => {
       const { files, open, put, flush, rows, named } = storeOf(database, content);
       const injected = diskError();
       const rethrowUnexpected = (error: unknown) => {
-        const cause = error instanceof LostChunksError ? error.cause : error;
+        const cause = error instanceof LostPiecesError ? error.cause : error;
         if (cause !== injected) throw cause;
       };
       files.cutAfter(cutAfter);
@@ -162,7 +162,7 @@ describe('A group that ends in the background', () => {
           }
         }
       } catch (error) {
-        if (!((error instanceof LostChunksError ? error.cause : error) instanceof PowerCutError)) throw error;
+        if (!((error instanceof LostPiecesError ? error.cause : error) instanceof PowerCutError)) throw error;
       }
       const random = new Random(seed);
       files.restore(() => random.next());
@@ -173,7 +173,7 @@ describe('A group that ends in the background', () => {
       for (const piece of written) {
         const bytes = new Uint8Array(content.piece(piece).length);
         reader.read(piece * PIECE, bytes);
-        assert.deepEqual(bytes, content.piece(piece), `row of chunk ${piece}`);
+        assert.deepEqual(bytes, content.piece(piece), `row of piece ${piece}`);
       }
       database.removeContent(content.sha1);
     });
@@ -182,13 +182,13 @@ describe('A group that ends in the background', () => {
 });
 
 describe('While the writing thread syncs a group', () => {
-  /** Four files of one chunk each. The first two are a group, whose sync ends when the test says so. */
+  /** Four files of one piece each. The first two are a group, whose sync ends when the test says so. */
   async function syncing(t: TestContext) {
     const entries = Object.fromEntries(['a', 'b', 'c', 'd'].map((name) => [name, name.repeat(COPY_PIECE)]));
     const sync = Promise.withResolvers<void>();
     t.after(() => sync.resolve());
     const copy = new TestCopy(t, entries);
-    t.mock.getter(ChunkStore.prototype, 'isGroupFull', function (this: ChunkStore) {
+    t.mock.getter(PieceStore.prototype, 'isGroupFull', function (this: PieceStore) {
       return this.groupBytes >= 2 * COPY_PIECE;
     });
     const { mock } = t.mock.method(
@@ -227,7 +227,7 @@ describe('While the writing thread syncs a group', () => {
     stop: (copy) => copy.storage.close(),
   };
   for (const [name, call] of Object.entries(calls)) {
-    it(`it takes chunks, and \`${name}\` waits`, async (t) => {
+    it(`it takes pieces, and \`${name}\` waits`, async (t) => {
       const { copy, sync, named, rows } = await syncing(t);
       await copy.put([2]);
       const called = call(copy);
@@ -254,7 +254,7 @@ describe('While the writing thread syncs a group', () => {
     assert.deepEqual([await copy.storage.of(copy.sha1).finish(true), named()], [[], ['a', 'b', 'c', 'd']]);
   });
 
-  it('a failure reaches `finish`, and the lost chunks can be written again', async (t) => {
+  it('a failure reaches `finish`, and the lost pieces can be written again', async (t) => {
     const { copy, sync, named, rows } = await syncing(t);
     await copy.put([2, 3]);
     const finished = copy.storage.of(copy.sha1).finish(true);

@@ -12,10 +12,10 @@ import { DiskFiles } from '../disk/disk-files.ts';
 import { FileError, type FileLayer } from '../disk/file-layer.ts';
 import { asOrdinaryUser } from '../disk/tree/testing/disk-tree.ts';
 import { AppliedManifest } from './applied-manifest.ts';
-import { LostChunksError } from './piece-rows.ts';
-import { ChunkStore } from './piece-store.ts';
 import { PeerDatabase } from './database.ts';
 import { hashOfPiece } from './piece-hash.ts';
+import { LostPiecesError } from './piece-rows.ts';
+import { PieceStore } from './piece-store.ts';
 import { writePiece } from './testing/write-pieces.ts';
 
 const PIECE = 32 * 1024;
@@ -62,14 +62,14 @@ function run(folder: string, dataFolder: string, files: FileLayer, way: Way, fau
     database.saveContent({ sha1, folder, metainfo }, { name: info.name, isShared: false });
     database.saveManifest(sha1, 'first', manifest.bytes);
     const isSequential = way === 'sequential';
-    const store = ChunkStore.open({ database, files, info, isSequential, groupBytes: 2 * PIECE });
+    const store = PieceStore.open({ database, files, info, isSequential, groupBytes: 2 * PIECE });
     const applied = new AppliedManifest({ database, store, info, folder });
     const permission = { overwrite: way === 'overwriting' };
     try {
       download(store, applied, permission);
     } catch (error) {
       if (fault !== 'a full disk') throw error;
-      if (error instanceof LostChunksError) store.doubtAll();
+      if (error instanceof LostPiecesError) store.markAllUnverified();
       else assert.equal((error as FileError).code, 'DISK_FULL');
       download(store, applied, permission);
     } finally {
@@ -81,14 +81,14 @@ function run(folder: string, dataFolder: string, files: FileLayer, way: Way, fau
 }
 
 /** Makes the calls that a download makes when it starts or resumes. */
-function download(store: ChunkStore, applied: AppliedManifest, permission: { overwrite: boolean }): void {
-  for (const piece of [...store.doubtful]) store.checked(piece, isRight(store, piece));
+function download(store: PieceStore, applied: AppliedManifest, permission: { overwrite: boolean }): void {
+  for (const piece of [...store.unverified]) store.checked(piece, isRight(store, piece));
   atOnce(applied.prepare());
   store.claim(permission.overwrite);
   permission.overwrite = false;
   for (let piece = 0; piece < info.pieceCount; piece++) writePiece(store, piece, bytesOf(piece));
   store.flush();
-  assert.deepEqual(store.doubtChanged(), []);
+  assert.deepEqual(store.markChanged(), []);
   atOnce(applied.prepare());
   store.makeEmptyFiles();
   assert.deepEqual([...store.finish(), ...atOnce(applied.finish())], []);
@@ -98,7 +98,7 @@ function bytesOf(piece: number): Buffer {
   return data.subarray(piece * PIECE, (piece + 1) * PIECE);
 }
 
-function isRight(store: ChunkStore, piece: number): boolean {
+function isRight(store: PieceStore, piece: number): boolean {
   const bytes = new Uint8Array(bytesOf(piece).length);
   try {
     store.read(piece * PIECE, bytes);

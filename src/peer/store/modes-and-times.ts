@@ -88,7 +88,7 @@ export class ModesAndTimes {
   /** @returns what the disk did not keep; undefined for a file of the user */
   #apply(index: number, attributes: FileAttributes): AttributeName[] | undefined {
     const { info, files, names, own, edits } = this.#store;
-    edits.lookAtNumbered(index);
+    edits.inspectNumbered(index);
     if (!own.isCreated(index)) return undefined;
     const apply = () => files.setAttributes(names.path(index), attributes);
     if (info.files.lengthOf(index) === 0) return apply();

@@ -1,4 +1,8 @@
-// Each download folder of `get` has a database, and so has the background peer. The rows of a download are in one of them at a time.
+// Moves the rows of a download from one `peer.db` to another. Its files stay where they are.
+//
+// Each download folder of `get` has a database, and so has the background peer. Only one of them may have the rows of a
+// download. This is the only code that writes to `peer.db` on the main thread; SQLite's locks keep it apart from the
+// writing thread.
 
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -11,6 +15,16 @@ import { hasOldTables } from './migrations/old-tables.ts';
 import { openMigrated } from './migrations/open-migrated.ts';
 import type { StoredDownload } from './stored-downloads.ts';
 
+/** The database that gets a download. */
+export interface MoveTarget {
+  /** The folder of this process's `peer.db`. */
+  readonly dataFolder: string;
+  /** The download folder, as this process spells it. */
+  readonly folder: string;
+  /** The sha1s that this database has for the same path. Their rows are deleted. */
+  readonly replaces: readonly string[];
+}
+
 /**
  * Migrates the database of another peer. Call it before `moveDownload`.
  * @param keepsRows as for `moveDownload`
@@ -22,9 +36,9 @@ export async function prepareMove(from: string, keepsRows: boolean, scope: Scope
 }
 
 /**
- * Moves a download to the database of this process, and ends its following. The old rows go only when the new ones are durable.
- * @param to.folder how this process spells the download folder
- * @param to.replaces sha1s that the database has for the same path
+ * Copies the rows of a download to this process's database, and then deletes them in the other one, whose peer stops
+ * following it. The old rows are deleted only when the new ones are durable.
+ * @param from the folder of the other `peer.db`
  * @param to undefined only deletes the old rows
  * @param keepsRows must be true if a process has the download open. The old rows then stay
  * @throws {StorageError}
@@ -32,7 +46,7 @@ export async function prepareMove(from: string, keepsRows: boolean, scope: Scope
 export function moveDownload(
   { sha1, folder, name }: StoredDownload,
   from: string,
-  to: { readonly dataFolder: string; readonly folder: string; readonly replaces: readonly string[] } | undefined,
+  to: MoveTarget | undefined,
   keepsRows = false,
 ): void {
   if (keepsRows) {
@@ -42,8 +56,7 @@ export function moveDownload(
   const source = PeerDatabase.open(join(from, PEER_FILE));
   try {
     if (to) copyRows(source.path, sha1, to);
-    // Without these, the background peer does not begin the path anew. The next update finds an interrupted one in
-    // its work folder.
+    // The background peer would otherwise download the path again at its next start.
     const entry = source.entries.at(folder, name);
     if (entry)
       source.entries.patch({ ...entry, state: JSON.stringify({ source: null, update: null, contents: null }) });
@@ -53,7 +66,7 @@ export function moveDownload(
   }
 }
 
-function copyRows(source: string, sha1: string, to: NonNullable<Parameters<typeof moveDownload>[2]>): void {
+function copyRows(source: string, sha1: string, to: MoveTarget): void {
   const path = join(to.dataFolder, PEER_FILE);
   // Not `PeerDatabase.open`: it reads the file without SQLite, which would release the locks of the writing thread.
   const db = new DatabaseSync(path, { timeout: BUSY_MS });

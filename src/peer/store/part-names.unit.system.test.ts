@@ -24,7 +24,7 @@ import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { DiskFiles, SYNC_ALL_FROM } from '../disk/disk-files.ts';
 import { FileError } from '../disk/file-layer.ts';
 import { isOwnName } from '../disk/tree/own-names.ts';
-import { LOOK_MS } from './ownership/sealed-files.ts';
+import { RECHECK_MS } from './ownership/sealed-files.ts';
 import { PartNames, partName, partTag } from './part-names.ts';
 import { MAX_CACHED_FILES } from './reading/cached-files.ts';
 import { PIECE, TestCopy } from './testing/test-copy.ts';
@@ -81,10 +81,10 @@ describe('An unfinished file', { concurrency: true }, () => {
     await copy.put([1]);
     assert.deepEqual([...(await copy.begin()).have], [1]);
     assert.deepEqual(copy.files(), [part('a'), 'b', part('c')]);
-    await copy.storage.of(copy.sha1).doubtAll();
+    await copy.storage.of(copy.sha1).markAllUnverified();
     assert.deepEqual(await Promise.all([0, 1].map((piece) => copy.storage.of(copy.sha1).check(piece))), [false, true]);
     await copy.put([0]);
-    assert.deepEqual([...(await copy.open()).doubtful], [], 'renaming is no edit');
+    assert.deepEqual([...(await copy.open()).unverified], [], 'renaming is no edit');
     assert.deepEqual(copy.files(), ['a', 'b', part('c')]);
     await copy.storage.remove(copy.sha1, true);
     assert.deepEqual(readdirSync(copy.folder), []);
@@ -179,7 +179,7 @@ describe('An unfinished file', { concurrency: true }, () => {
       await copy.put();
       assert.deepEqual(await copy.read(), copy.tree.data);
       await waitFor('the end of the group', () => !copy.files().some(isOwnName));
-      await sleep(LOOK_MS + 1);
+      await sleep(RECHECK_MS + 1);
       assert.deepEqual(await copy.read(), copy.tree.data);
       assert.deepEqual([copy.questions, await copy.storage.of(copy.sha1).finish(true)], [0, []]);
     });
@@ -203,7 +203,7 @@ describe("A user's file under the final name", { concurrency: true }, () => {
     assert.deepEqual(readFileSync(copy.path('a')), THREE.a);
   });
 
-  it('stays until its replacement is complete, which takes over its correct chunks', async (t) => {
+  it('stays until its replacement is complete, which takes over its correct pieces', async (t) => {
     const copy = new TestCopy(t, { '': randomBytes(3 * PIECE) });
     const mine = Buffer.from(copy.tree.data).fill('x', PIECE + 5);
     writeFileSync(copy.path(), mine);

@@ -7,13 +7,13 @@ import { Bitfield } from '../base/bitfield.ts';
 import type { ContentChange, FileStamps, PeerDatabase } from './database.ts';
 import { isZeroPiece } from './piece-hash.ts';
 
-/** A chunk of zeros is a hole, which a sync need not write and a crash does not make anybody fetch again. */
+/** A piece of zeros is a hole, which a sync need not write and a crash does not make anybody fetch again. */
 const ZEROS_WEIGHT = 1 / 64;
 /** A file takes a block on the disk, and memory until its group has ended. */
 const LEAST_FILE_BYTES = 4096;
 
-/** Chunks that cannot be trusted when a content is opened, by what is wrong with one of their files. */
-export interface DoubtedChunks {
+/** Pieces that cannot be trusted when a content is opened, by what is wrong with one of their files. */
+export interface UnverifiedPieces {
   /** It has the wrong length. */
   readonly torn: Bitfield;
   /** It has changed since it was verified. */
@@ -27,9 +27,9 @@ export interface DoubtedChunks {
 /** Calls back with the states of the files that are not in the database yet. */
 type SaveStamps = (write: (stamps: FileStamps) => void) => void;
 
-/** A group of chunks did not reach the disk. No rows were written for them, and the store no longer counts them. */
-export class LostChunksError extends CodedError<'CHUNKS_LOST'> {
-  override readonly name = 'LostChunksError';
+/** A group of pieces did not reach the disk. No rows were written for them, and the store no longer counts them. */
+export class LostPiecesError extends CodedError<'CHUNKS_LOST'> {
+  override readonly name = 'LostPiecesError';
   readonly pieces: readonly number[];
 
   constructor(pieces: readonly number[], cause: unknown) {
@@ -39,28 +39,28 @@ export class LostChunksError extends CodedError<'CHUNKS_LOST'> {
 }
 
 /**
- * The chunks of one content in the tables CHUNK and TAIL. It never looks at a file: `ChunkStore` says when a row is
+ * The pieces of one content in the tables CHUNK and TAIL. It never inspects a file: `PieceStore` says when a row is
  * true.
  */
-export class ChunkRows {
-  /** Chunks that are written and verified, including those of the open group. */
+export class PieceRows {
+  /** Pieces that are written and verified, including those of the open group. */
   readonly have: Bitfield;
-  /** Chunks that must be hashed before they count. */
-  readonly doubtful: Bitfield;
-  /** Chunks with a row in CHUNK. */
+  /** Pieces that must be hashed before they count. */
+  readonly unverified: Bitfield;
+  /** Pieces with a row in CHUNK. */
   readonly saved: Bitfield;
   readonly #database: PeerDatabase;
   readonly #info: ContentInfo;
   readonly #sha1: string;
   readonly #saveStamps: SaveStamps;
-  /** Chunks written or checked since the last transaction. They have no rows yet. */
+  /** Pieces written or checked since the last transaction. They have no rows yet. */
   #group: number[] = [];
   #groupBytes = 0;
   /** The previous group, whose rows are in TAIL. */
   #tail: readonly number[] = [];
-  /** Chunks whose files another program changed since they were verified. They stay in TAIL. */
+  /** Pieces whose files another program changed since they were verified. They stay in TAIL. */
   readonly #suspects = new LazySet<number>();
-  /** Chunks that must get into TAIL with the next states, which would otherwise vouch for them. */
+  /** Pieces that must get into TAIL with the next states, which would otherwise vouch for them. */
   readonly #unsavedTail = new LazySet<number>();
   /** True while the database says that the last stop was clean. A complete content keeps that until it loses a row. */
   #isClean = false;
@@ -71,11 +71,11 @@ export class ChunkRows {
     this.#sha1 = formatInfoHash(info.infoHash);
     this.#saveStamps = saveStamps;
     this.have = new Bitfield(info.pieceCount);
-    this.doubtful = new Bitfield(info.pieceCount);
+    this.unverified = new Bitfield(info.pieceCount);
     this.saved = new Bitfield(info.pieceCount);
   }
 
-  /** Bytes in the open group. Those of chunks of zeros count little, and tiny files count more. */
+  /** Bytes in the open group. Those of pieces of zeros count little, and tiny files count more. */
   get groupBytes(): number {
     return this.#groupBytes;
   }
@@ -85,51 +85,51 @@ export class ChunkRows {
   }
 
   /**
-   * Decides which chunks to trust.
+   * Decides which pieces to trust.
    * @param isClean whether the last stop was clean
    * @param compareFiles is called once `saved` has the rows of the database
    */
-  begin(isClean: boolean, compareFiles: () => DoubtedChunks): void {
+  begin(isClean: boolean, compareFiles: () => UnverifiedPieces): void {
     const { pieceCount, pieceLength } = this.#info;
-    const isChunk = (offset: number) => offset % pieceLength === 0 && offset / pieceLength < pieceCount;
+    const isPiece = (offset: number) => offset % pieceLength === 0 && offset / pieceLength < pieceCount;
     const rows = this.#database.chunks(this.#sha1);
     const tail = this.#database.tail(this.#sha1);
-    for (const offset of rows) if (isChunk(offset)) this.saved.add(offset / pieceLength);
-    for (const offset of tail) if (isChunk(offset)) this.doubtful.add(offset / pieceLength);
+    for (const offset of rows) if (isPiece(offset)) this.saved.add(offset / pieceLength);
+    for (const offset of tail) if (isPiece(offset)) this.unverified.add(offset / pieceLength);
     const { torn, changed, absent, strange } = compareFiles();
     for (const piece of torn) this.saved.remove(piece);
     for (let piece = 0; piece < pieceCount; piece++) {
-      if (torn.has(piece) || changed.has(piece) || rows.length === 0) this.doubtful.add(piece);
-      if (strange.has(piece) && !this.saved.has(piece)) this.doubtful.add(piece);
-      if (absent.has(piece)) this.doubtful.remove(piece);
-      if (this.saved.has(piece) && !this.doubtful.has(piece)) this.have.add(piece);
+      if (torn.has(piece) || changed.has(piece) || rows.length === 0) this.unverified.add(piece);
+      if (strange.has(piece) && !this.saved.has(piece)) this.unverified.add(piece);
+      if (absent.has(piece)) this.unverified.remove(piece);
+      if (this.saved.has(piece) && !this.unverified.has(piece)) this.have.add(piece);
     }
     // Nothing is written to a complete content before it loses a row, so opening it need not wait for the disk.
     const isComplete = this.have.isFull && pieceCount > 0 && rows.length === pieceCount && tail.length === 0;
     const change = {
-      removeChunks: rows.filter((offset) => !isChunk(offset) || torn.has(offset / pieceLength)),
+      removeChunks: rows.filter((offset) => !isPiece(offset) || torn.has(offset / pieceLength)),
       removeTail: tail,
-      addTail: this.#offsets([...this.doubtful].filter((piece) => this.saved.has(piece))),
+      addTail: this.#offsets([...this.unverified].filter((piece) => this.saved.has(piece))),
       clean: false,
     };
-    // The process may be killed before doubtful chunks are hashed. Then only the states that are saved here show that
+    // The process may be killed before unverified pieces are hashed. Then only the states that are saved here show that
     // the user has edited their files.
     if (!this.#save(change, isComplete)) this.#isClean = isClean;
   }
 
-  /** Adds a chunk to the open group once its bytes are in its files. */
+  /** Adds a piece to the open group once its bytes are in its files. */
   join(piece: number): void {
     this.have.add(piece);
     this.#group.push(piece);
     this.#groupBytes += weightOf(this.#info, piece);
   }
 
-  /** The chunks of the open group. */
+  /** The pieces of the open group. */
   get group(): readonly number[] {
     return this.#group;
   }
 
-  /** Returns the chunks of the open group, and begins a new one. */
+  /** Returns the pieces of the open group, and begins a new one. */
   takeGroup(): number[] {
     const group = this.#group;
     this.#group = [];
@@ -145,7 +145,7 @@ export class ChunkRows {
     for (const piece of group) this.saved.add(piece);
   }
 
-  /** Deletes the rows of those of these chunks that have one. */
+  /** Deletes the rows of those of these pieces that have one. */
   drop(pieces: readonly number[]): void {
     const offsets = this.#offsets(pieces.filter((piece) => this.saved.has(piece)));
     if (offsets.length === 0) return;
@@ -159,14 +159,14 @@ export class ChunkRows {
     if (indexes.length > 0) this.#database.change(this.#sha1, { removeFiles: indexes });
   }
 
-  /** Saves the states of files that have changed without a change of their chunks. */
+  /** Saves the states of files that have changed without a change of their pieces. */
   saveStamps(): void {
     this.#save({}, true);
   }
 
   /**
-   * Takes note that these chunks must be hashed again, at the latest after a restart. They still count until
-   * `doubtSuspects`.
+   * Takes note that these pieces must be hashed again, at the latest after a restart. They still count until
+   * `markSuspects`.
    */
   suspect(pieces: readonly number[]): void {
     const added = pieces.filter((piece) => this.have.has(piece) && !this.#suspects.has(piece));
@@ -182,27 +182,27 @@ export class ChunkRows {
     return this.#suspects.has(piece);
   }
 
-  /** Makes the suspect chunks doubtful, and returns them. */
-  doubtSuspects(): number[] {
+  /** Makes the suspect pieces unverified, and returns them. */
+  markSuspects(): number[] {
     const pieces = [...this.#suspects];
     this.#suspects.clear();
-    for (const piece of pieces) this.#doubt(piece);
+    for (const piece of pieces) this.#markUnverified(piece);
     return pieces;
   }
 
   /**
-   * Makes all chunks doubtful; call `saveStamps` next. The open group need not be durable: the re-check reads it back
+   * Makes all pieces unverified; call `saveStamps` next. The open group need not be durable: the re-check reads it back
    * from the disk.
    */
-  doubtAll(): void {
+  markAllUnverified(): void {
     this.takeGroup();
-    for (let piece = 0; piece < this.#info.pieceCount; piece++) this.#doubt(piece);
+    for (let piece = 0; piece < this.#info.pieceCount; piece++) this.#markUnverified(piece);
     this.#tail = [];
     this.#suspects.clear();
     for (const piece of this.saved) this.#unsavedTail.add(piece);
   }
 
-  /** Records a clean stop. Doubtful chunks stay doubtful. */
+  /** Records a clean stop. Unverified pieces stay unverified. */
   close(): void {
     // Do not save the current states: another program may have changed the files since they were verified.
     const removeTail = this.#provenTail();
@@ -226,12 +226,12 @@ export class ChunkRows {
     return isDue;
   }
 
-  #doubt(piece: number): void {
+  #markUnverified(piece: number): void {
     this.have.remove(piece);
-    this.doubtful.add(piece);
+    this.unverified.add(piece);
   }
 
-  /** Returns the chunks that may leave TAIL: those of the previous group that have not become doubtful since. */
+  /** Returns the pieces that may leave TAIL: those of the previous group that have not become unverified since. */
   #provenTail(): number[] {
     return this.#offsets(this.#tail.filter((piece) => this.have.has(piece) && !this.#suspects.has(piece)));
   }

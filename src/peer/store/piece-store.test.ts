@@ -7,10 +7,10 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
 import { FileError } from '../disk/file-layer.ts';
 import { stateTable } from '../disk/state-table.ts';
-import { LostChunksError } from './piece-rows.ts';
-import { ChunkStore } from './piece-store.ts';
 import { PeerDatabase } from './database.ts';
 import { hashOfPiece } from './piece-hash.ts';
+import { LostPiecesError } from './piece-rows.ts';
+import { PieceStore } from './piece-store.ts';
 import { PowerCutError, PowerCutFiles } from './testing/storage-faults.ts';
 import { type TestContent, testContent } from './testing/test-content.ts';
 import { writePiece, writePieces } from './testing/write-pieces.ts';
@@ -22,7 +22,7 @@ interface Setting {
   readonly content: TestContent;
   readonly files: PowerCutFiles;
   readonly database: PeerDatabase;
-  open(groupBytes?: number): ChunkStore;
+  open(groupBytes?: number): PieceStore;
 }
 
 function setting(t: TestContext, content: TestContent = single()): Setting {
@@ -30,14 +30,14 @@ function setting(t: TestContext, content: TestContent = single()): Setting {
   t.after(() => database.close());
   database.saveContent({ sha1: content.sha1, folder: '/x', metainfo: content.metainfo });
   const files = new PowerCutFiles();
-  const open = (groupBytes = 2 * PIECE) => ChunkStore.open({ database, files, info: content.info, groupBytes });
+  const open = (groupBytes = 2 * PIECE) => PieceStore.open({ database, files, info: content.info, groupBytes });
   return { content, files, database, open };
 }
 
 const isInTheWay = (error: unknown) => error instanceof FileError && error.code === 'FILE_EXISTS';
-/** @returns the chunks that count */
-const checkAll = (store: ChunkStore, { content }: Pick<Setting, 'content'>) =>
-  [...store.doubtful].filter((piece) => {
+/** @returns the pieces that count */
+const checkAll = (store: PieceStore, { content }: Pick<Setting, 'content'>) =>
+  [...store.unverified].filter((piece) => {
     const bytes = new Uint8Array(content.piece(piece).length);
     let isRight = false;
     try {
@@ -48,14 +48,14 @@ const checkAll = (store: ChunkStore, { content }: Pick<Setting, 'content'>) =>
     }
     return store.checked(piece, isRight);
   });
-const putAll = (store: ChunkStore, { content }: Setting) => {
+const putAll = (store: PieceStore, { content }: Setting) => {
   for (let piece = 0; piece < content.info.pieceCount; piece++) writePiece(store, piece, content.piece(piece));
 };
-const chunksOf = (content: TestContent, pieces: number[]) => new Map(pieces.map((at) => [at, content.piece(at)]));
+const bytesByPiece = (content: TestContent, pieces: number[]) => new Map(pieces.map((at) => [at, content.piece(at)]));
 const rows = ({ database, content }: Setting) => database.chunks(content.sha1).map((offset) => offset / PIECE);
 
-describe('The chunk store', () => {
-  it('writes chunks to their files, and reads them back', (t) => {
+describe('The piece store', () => {
+  it('writes pieces to their files, and reads them back', (t) => {
     const content = testContent(
       [
         { path: ['a'], length: 1500 },
@@ -80,19 +80,19 @@ describe('The chunk store', () => {
     assert.deepEqual(rows(place), [0, 1, 2, 3, 4]);
   });
 
-  it('writes consecutive chunks of a file with one call', (t) => {
+  it('writes consecutive pieces of a file with one call', (t) => {
     const lengths = ['a', 'b'].map((name) => ({ path: [name], length: 4.5 * PIECE }));
     const { content, files, open } = setting(t, testContent(lengths, { pieceLength: PIECE }));
     const { mock } = t.mock.method(files, 'write');
     const store = open();
-    writePieces(store, chunksOf(content, [8, 7, 6, 5, 4, 3, 1, 0]));
+    writePieces(store, bytesByPiece(content, [8, 7, 6, 5, 4, 3, 1, 0]));
     const writes = mock.calls.map(({ arguments: [, offset, parts] }) => `${parts.length} at ${offset / PIECE}`);
     assert.deepEqual(writes, ['2 at 0', '1 at 3', '1 at 4', '1 at 0', '4 at 0.5']);
     assert.deepEqual([...store.have], [0, 1, 3, 4, 5, 6, 7, 8]);
     assert.deepEqual(files.content(['content', 'b']), content.file(1));
   });
 
-  it("lets no chunk of a run replace the user's bytes", (t) => {
+  it("lets no piece of a run replace the user's bytes", (t) => {
     const { content, files, open } = setting(t);
     const store = open();
     writePiece(store, 0, content.piece(0));
@@ -102,17 +102,17 @@ describe('The chunk store', () => {
       .slice()
       .fill(1, 3 * PIECE, 3 * PIECE + 10);
     files.place(path, edited);
-    assert.throws(() => writePieces(store, chunksOf(content, [1, 2, 3])), isInTheWay);
+    assert.throws(() => writePieces(store, bytesByPiece(content, [1, 2, 3])), isInTheWay);
     assert.deepEqual(files.content(path), edited);
   });
 
-  it('may still replace a file after a re-check that came before the first chunk', (t) => {
+  it('may still replace a file after a re-check that came before the first piece', (t) => {
     const place = setting(t);
     place.files.place(['content'], Uint8Array.of(1, 2, 3));
     const store = place.open();
     checkAll(store, place);
     store.claim(true);
-    store.doubtAll();
+    store.markAllUnverified();
     checkAll(store, place);
     store.claim();
     putAll(store, place);
@@ -141,21 +141,21 @@ describe('The chunk store', () => {
     store.close();
     store.close();
     const clean = place.open();
-    assert.deepEqual([clean.have.count, clean.doubtful.count], [6, 0]);
-    clean.doubtAll();
-    assert.deepEqual([clean.have.count, clean.doubtful.count], [0, 6]);
+    assert.deepEqual([clean.have.count, clean.unverified.count], [6, 0]);
+    clean.markAllUnverified();
+    assert.deepEqual([clean.have.count, clean.unverified.count], [0, 6]);
     assert.equal(checkAll(clean, place).length, 6);
     clean.flush();
     // The process is killed here, without a clean stop.
     const killed = place.open();
-    assert.deepEqual([...killed.doubtful], [4, 5]);
+    assert.deepEqual([...killed.unverified], [4, 5]);
     assert.deepEqual([...killed.have], [0, 1, 2, 3]);
     assert.deepEqual(checkAll(killed, place), [4, 5]);
     killed.close();
     assert.equal(place.open().have.count, 6);
   });
 
-  it('deletes the row of a doubtful chunk that is wrong, and no others', (t) => {
+  it('deletes the row of an unverified piece that is wrong, and no others', (t) => {
     const place = setting(t);
     const first = place.open();
     putAll(first, place);
@@ -186,8 +186,8 @@ describe('The chunk store', () => {
     place.files.place(['content', 'b'], changed);
     const again = place.open();
     assert.deepEqual([...again.have], [0, 1]);
-    assert.deepEqual([...again.doubtful], [2, 3]);
-    // It was killed before hashing the chunk, which stays doubtful even after a clean stop.
+    assert.deepEqual([...again.unverified], [2, 3]);
+    // It was killed before hashing the piece, which stays unverified even after a clean stop.
     place.open().close();
     const third = place.open();
     assert.deepEqual(checkAll(third, place), [3]);
@@ -200,20 +200,20 @@ describe('The chunk store', () => {
       const store = place.open();
       putAll(store, place);
       store.flush();
-      assert.deepEqual(store.doubtChanged(), []);
+      assert.deepEqual(store.markChanged(), []);
       const edited = place.content.bytes.slice();
       edited[3] ^= 1;
       place.files.place(['content'], edited);
       if (stop === 'clean stop') store.close();
       const again = place.open();
-      assert.deepEqual([again.have.count, again.doubtful.count], [0, 6]);
+      assert.deepEqual([again.have.count, again.unverified.count], [0, 6]);
       assert.deepEqual(checkAll(again, place), [1, 2, 3, 4, 5]);
     });
   }
 
   for (const stop of ['clean stop', 'kill'] as const) {
     for (const hashed of [[], [0, 1, 2]]) {
-      it(`knows that the user edited a file if a ${stop} interrupts the check after ${hashed.length} chunks`, (t) => {
+      it(`knows that the user edited a file if a ${stop} interrupts the check after ${hashed.length} pieces`, (t) => {
         for (const length of [5 * PIECE + 7, 4 * PIECE + 7]) {
           const place = setting(t);
           const first = place.open();
@@ -282,7 +282,7 @@ describe('The chunk store', () => {
     writePiece(killed, 0, place.content.piece(0));
     place.files.place(killed.names.path(0), place.files.content(killed.names.path(0))!);
     writePiece(killed, 1, place.content.piece(1));
-    // This chunk has no row yet.
+    // This piece has no row yet.
     writePiece(killed, 2, place.content.piece(2));
     place.open().close();
     const last = place.open();
@@ -328,20 +328,20 @@ describe('The chunk store', () => {
     // This store writes to the file again, so its new time alone would prove nothing.
     writePiece(store, 1, content.piece(1));
     store.flush();
-    // The process is killed here. The chunk is still doubtful, in addition to the last group.
-    assert.deepEqual([...place.open().doubtful], [0, 1, 3]);
-    assert.deepEqual([store.doubtChanged(), [...store.have]], [[0], [1, 2, 3]]);
+    // The process is killed here. The piece is still unverified, in addition to the last group.
+    assert.deepEqual([...place.open().unverified], [0, 1, 3]);
+    assert.deepEqual([store.markChanged(), [...store.have]], [[0], [1, 2, 3]]);
     assert.deepEqual(checkAll(store, place), []);
     assert.throws(() => store.claim(), isInTheWay);
     store.claim(true);
     for (const piece of [0, 1]) writePiece(store, piece, content.piece(piece));
     store.flush();
-    assert.deepEqual(store.doubtChanged(), []);
+    assert.deepEqual(store.markChanged(), []);
     store.close();
     assert.equal(place.open().have.count, 4);
   });
 
-  it('keeps chunks doubtful if it stops before hashing all of them', (t) => {
+  it('keeps pieces unverified if it stops before hashing all of them', (t) => {
     const place = setting(t);
     const store = place.open();
     putAll(store, place);
@@ -349,10 +349,10 @@ describe('The chunk store', () => {
     edited[5 * PIECE] ^= 1;
     place.files.place(store.names.path(0), edited);
     store.flush();
-    assert.equal(store.doubtChanged().length, 6);
+    assert.equal(store.markChanged().length, 6);
     for (const piece of [0, 1, 2]) store.checked(piece, true);
     store.close();
-    assert.deepEqual([...place.open().doubtful], [3, 4, 5]);
+    assert.deepEqual([...place.open().unverified], [3, 4, 5]);
   });
 
   it('drops rows immediately if a file is missing or has the wrong length', (t) => {
@@ -374,7 +374,7 @@ describe('The chunk store', () => {
     const place = setting(t);
     place.files.place(['content'], place.content.bytes);
     const store = place.open();
-    assert.deepEqual([store.have.count, store.doubtful.count], [0, 6]);
+    assert.deepEqual([store.have.count, store.unverified.count], [0, 6]);
     assert.equal(checkAll(store, place).length, 6);
     store.close();
     assert.equal(place.open().have.count, 6);
@@ -397,7 +397,7 @@ describe('The chunk store', () => {
     }));
     store.adopt(hashed);
     assert.deepEqual(
-      [[...store.have], [...store.doubtful], rows(place)],
+      [[...store.have], [...store.unverified], rows(place)],
       [
         [0, 1],
         [2, 3],
@@ -430,7 +430,7 @@ describe('The chunk store', () => {
     assert.equal(store.have.has(1), false);
   });
 
-  it('does not count chunks that could not be written, and continues when writing works again', (t) => {
+  it('does not count pieces that could not be written, and continues when writing works again', (t) => {
     const place = setting(t);
     const store = place.open();
     for (const method of ['resize', 'write'] as const) {
@@ -453,7 +453,7 @@ describe('The chunk store', () => {
     place.files.failNext = { method: 'sync', code: 'FILE_FAILED' };
     assert.throws(
       () => writePiece(store, 1, place.content.piece(1)),
-      (error) => error instanceof LostChunksError && error.pieces.join() === '0,1',
+      (error) => error instanceof LostPiecesError && error.pieces.join() === '0,1',
     );
     assert.deepEqual([rows(place), [...store.have]], [[], []]);
     putAll(store, place);
@@ -461,7 +461,7 @@ describe('The chunk store', () => {
     assert.equal(rows(place).length, 6);
   });
 
-  it('does not count chunks of a file that was deleted while it was being written', (t) => {
+  it('does not count pieces of a file that was deleted while it was being written', (t) => {
     const place = setting(t);
     const store = place.open(100 * PIECE);
     writePiece(store, 0, place.content.piece(0));
@@ -471,23 +471,23 @@ describe('The chunk store', () => {
       sync.call(place.files, paths);
       place.files.remove(store.names.path(0));
     };
-    assert.throws(() => store.flush(), LostChunksError);
+    assert.throws(() => store.flush(), LostPiecesError);
     assert.deepEqual(rows(place), []);
   });
 
-  it('deletes rows before it changes their chunks', (t) => {
+  it('deletes rows before it changes their pieces', (t) => {
     const place = setting(t);
     const store = place.open();
     putAll(store, place);
     store.flush();
-    // The process is killed, and the doubtful chunk is downloaded again instead of hashed.
+    // The process is killed, and the unverified piece is downloaded again instead of hashed.
     const again = place.open();
     place.files.cutAfter(0);
     assert.throws(() => writePiece(again, 5, place.content.piece(5)), PowerCutError);
     assert.deepEqual(rows(place), [0, 1, 2, 3, 4]);
     // The file is truncated by another program, found by a re-check, and extended again.
     place.files.cutAfter(Number.POSITIVE_INFINITY);
-    again.doubtAll();
+    again.markAllUnverified();
     place.files.place(['content'], place.content.bytes.subarray(0, 2 * PIECE));
     place.files.cutAfter(0);
     assert.equal(again.checked(0, true), true);
@@ -495,7 +495,7 @@ describe('The chunk store', () => {
     assert.deepEqual(rows(place), []);
   });
 
-  it('has no row for a chunk that is not on the disk and loses no finished group, wherever the power is cut', async () => {
+  it('has no row for a piece that is not on the disk and loses no finished group, wherever the power is cut', async () => {
     const folder = temporaryFolder();
     let runs = 0;
     const lengths = fc.array(fc.oneof(fc.constantFrom(0, PIECE, 3 * PIECE), fc.nat(3 * PIECE)), {
@@ -533,14 +533,14 @@ describe('The chunk store', () => {
         database.saveContent({ sha1, folder: '/x', metainfo: content.metainfo });
         const files = new PowerCutFiles();
         const open = () => {
-          const store = ChunkStore.open({ database, files, info, groupBytes: 2 * PIECE });
+          const store = PieceStore.open({ database, files, info, groupBytes: 2 * PIECE });
           checkAll(store, { content });
           // A damaged file may no longer be recognized as our own.
           store.claim(true);
           return store;
         };
         let isDamaged = false;
-        /** Rows of undamaged chunks. */
+        /** Rows of undamaged pieces. */
         let safe = new Set<number>();
         const noteSafe = () => {
           for (const offset of database.chunks(sha1)) safe.add(offset / PIECE);
@@ -553,9 +553,9 @@ describe('The chunk store', () => {
               const at = piece % info.pieceCount;
               const run = [at + 2, at, at + 1].map((each) => each % info.pieceCount);
               if (what === 'put') writePiece(store, at, content.piece(at));
-              else if (what === 'run') writePieces(store, chunksOf(content, run));
+              else if (what === 'run') writePieces(store, bytesByPiece(content, run));
               else if (what === 'flush') store.flush();
-              else if (what === 'recheck') store.doubtAll();
+              else if (what === 'recheck') store.markAllUnverified();
               else if (what === 'damage') {
                 const index = [...info.files].findIndex(({ kind, length }) => kind === 'file' && length > 0);
                 store.flush();
@@ -578,7 +578,7 @@ describe('The chunk store', () => {
               noteSafe();
             }
           } catch (error) {
-            const cause = error instanceof LostChunksError ? error.cause : error;
+            const cause = error instanceof LostPiecesError ? error.cause : error;
             if (!(cause instanceof PowerCutError)) throw error;
           }
           files.restore(random);
@@ -588,15 +588,15 @@ describe('The chunk store', () => {
               assert.deepEqual(named, content.file(index), 'a file with its final name is complete');
           }
           const there = new Uint8Array(PIECE);
-          const reader = ChunkStore.open({ database, files, info, groupBytes: 2 * PIECE });
-          // The chunks of all rows are on the disk, whether the rows are trusted or not.
+          const reader = PieceStore.open({ database, files, info, groupBytes: 2 * PIECE });
+          // The pieces of all rows are on the disk, whether the rows are trusted or not.
           for (const piece of rows({ database, content } as Setting)) {
             const bytes = there.subarray(0, content.piece(piece).length);
             reader.read(piece * PIECE, bytes);
-            assert.deepEqual(bytes, content.piece(piece), `row of chunk ${piece}`);
+            assert.deepEqual(bytes, content.piece(piece), `row of piece ${piece}`);
           }
           checkAll(reader, { content });
-          for (const piece of safe) assert.ok(reader.have.has(piece), `chunk ${piece} had a row and was lost`);
+          for (const piece of safe) assert.ok(reader.have.has(piece), `piece ${piece} had a row and was lost`);
         }
         const last = open();
         for (let piece = 0; piece < info.pieceCount; piece++) {

@@ -9,8 +9,6 @@ import { wantedPieces } from '../base/file-choice.ts';
 import { type FileLayer, type FilePath, timesOf } from '../disk/file-layer.ts';
 import { haveSameState, type StateTable, statesOfRuns } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import { ChunkRows } from './piece-rows.ts';
-import { ChunkWriter, type StoreParts } from './piece-writer.ts';
 import { replaceFiles, surveyFiles } from './claim-files.ts';
 import { readContent, readerOf } from './content-reader.ts';
 import type { PeerDatabase } from './database.ts';
@@ -28,13 +26,15 @@ import { surveyWanted } from './ownership/survey-wanted.ts';
 import { fileConditions, findUserModified, readUntouched } from './ownership/user-modified-files.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
+import { PieceRows } from './piece-rows.ts';
+import { PieceWriter, type StoreParts } from './piece-writer.ts';
 import type { SourceAttributes } from './source-attributes.ts';
-import type { FileConditions, FileNews, FileSurvey, Purpose, UserModified } from './storage-messages.ts';
+import type { FileChanges, FileConditions, FileSurvey, Purpose, UserModified } from './storage-messages.ts';
 
-/** Rows are written for a group of chunks of this size. A crash loses the open group, and one that is being synced. */
+/** Rows are written for a group of pieces of this size. A crash loses the open group, and one that is being synced. */
 export const GROUP_BYTES = 32 * 1024 * 1024;
 
-export interface ChunkStoreOptions {
+export interface PieceStoreOptions {
   readonly database: PeerDatabase;
   readonly files: FileLayer;
   readonly info: ContentInfo;
@@ -44,7 +44,7 @@ export interface ChunkStoreOptions {
   readonly isSequential?: boolean | undefined;
   /**
    * The states of whole, durable and verified files that were seen a moment ago, and that FILE has already. Opening
-   * does not look at these files. If one has changed since, its first use shows that, as for any later edit.
+   * does not inspect these files. If one has changed since, its first use shows that, as for any later edit.
    * The store keeps this table, and changes it.
    */
   readonly carried?: StateTable | undefined;
@@ -54,38 +54,38 @@ export interface ChunkStoreOptions {
 }
 
 /**
- * The chunks of one content, in its files and in the table CHUNK. Every row is true: its bytes are on the disk, even if
+ * The pieces of one content, in its files and in the table CHUNK. Every row is true: its bytes are on the disk, even if
  * the process crashes or the power fails at any moment. This order guarantees it:
  *
- * 1. Verify a chunk in memory, then write it to its files, which have temporary names.
+ * 1. Verify a piece in memory, then write it to its files, which have temporary names.
  * 2. At the end of a group, sync its files, then write all rows of the group in one transaction.
  * 3. Then give the complete files their final names.
- * 4. Before truncating or extending a file, or overwriting a chunk, delete the rows that depend on it.
+ * 4. Before truncating or extending a file, or overwriting a piece, delete the rows that depend on it.
  *
- * The store never writes to the user's files (`OwnFiles`): `claim` finds them before the download starts, and `ChunkWriter`
+ * The store never writes to the user's files (`OwnFiles`): `claim` finds them before the download starts, and `PieceWriter`
  * checks again.
  *
- * On opening, it trusts the rows of files that have not changed since they were verified (`VerifiedFiles`). Doubtful
- * chunks stay in TAIL, and out of `have`, until they are hashed (`checked`). These are the last group after an unclean
- * stop, chunks of files that another program changed and, if the content has no rows yet, chunks of files that already
+ * On opening, it trusts the rows of files that have not changed since they were verified (`VerifiedFiles`). Unverified
+ * pieces stay in TAIL, and out of `have`, until they are hashed (`checked`). These are the last group after an unclean
+ * stop, pieces of files that another program changed and, if the content has no rows yet, pieces of files that already
  * existed.
  */
-export class ChunkStore {
-  /** Chunks that are written and verified, including those of the open group. */
+export class PieceStore {
+  /** Pieces that are written and verified, including those of the open group. */
   readonly have: Bitfield;
-  /** Chunks that must be hashed before they count. */
-  readonly doubtful: Bitfield;
+  /** Pieces that must be hashed before they count. */
+  readonly unverified: Bitfield;
   readonly names: PartNames;
-  /** Takes the arriving chunks. Its caller must end the group whenever `isGroupFull`. */
-  readonly writer: ChunkWriter;
+  /** Takes the arriving pieces. Its caller must end the group whenever `isGroupFull`. */
+  readonly writer: PieceWriter;
   readonly #database: PeerDatabase;
   readonly #sha1: string;
   readonly #groupBytes: number;
   readonly #parts: StoreParts;
   /** Indexes of the files that the user does not want. */
   #unwanted: Bitfield;
-  /** Indexes of the files that were looked at when it was opened, because they were not carried. */
-  readonly #looked: Bitfield;
+  /** Indexes of the files that were inspected when it was opened, because they were not carried. */
+  readonly #inspected: Bitfield;
   /** True once `carry` has given its entries in FILE to another version. */
   #hasCarried = false;
   #closed = false;
@@ -94,23 +94,23 @@ export class ChunkStore {
    * Opens a content that is in the database already (`saveContent`). Does not write to its files.
    * @throws {StorageError} {@link FileError}
    */
-  static open(options: ChunkStoreOptions): ChunkStore {
-    const store = new ChunkStore(options);
+  static open(options: PieceStoreOptions): PieceStore {
+    const store = new PieceStore(options);
     store.#begin(options.purpose ?? 'resume');
     return store;
   }
 
-  private constructor(options: ChunkStoreOptions) {
+  private constructor(options: PieceStoreOptions) {
     const { database, files, info, isSequential = false } = options;
     this.#database = database;
     this.#sha1 = formatInfoHash(info.infoHash);
     this.#groupBytes = options.groupBytes ?? GROUP_BYTES;
     const unwanted = database.unwanted(this.#sha1);
     this.#unwanted = unwanted ? Bitfield.fromWire(unwanted, info.files.length) : new Bitfield(info.files.length);
-    this.#looked = new Bitfield(info.files.length);
+    this.#inspected = new Bitfield(info.files.length);
     const names = new PartNames(info.files, this.#sha1);
     const verified = new VerifiedFiles(info.files, files, names, options.carried);
-    const rows: ChunkRows = new ChunkRows(database, info, (write) => {
+    const rows: PieceRows = new PieceRows(database, info, (write) => {
       // Save first what the former states have shown about the owners of the files.
       own.save();
       verified.save(write);
@@ -124,14 +124,14 @@ export class ChunkStore {
     const attributes = new ModesAndTimes({ ...known, edits });
     const isWanted = (index: number) => !this.#unwanted.has(index);
     this.#parts = { ...known, edits, finalNames, possibleCopies, attributes, isSequential, isWanted };
-    this.writer = new ChunkWriter(this.#parts);
+    this.writer = new PieceWriter(this.#parts);
     this.have = rows.have;
-    this.doubtful = rows.doubtful;
+    this.unverified = rows.unverified;
     this.names = names;
   }
 
   /**
-   * Indexes of the files that the user does not want. They are created only if a chunk of a wanted file reaches into
+   * Indexes of the files that the user does not want. They are created only if a piece of a wanted file reaches into
    * them.
    */
   get unwanted(): Bitfield {
@@ -148,7 +148,7 @@ export class ChunkStore {
     }
   }
 
-  /** True if all chunks are durable, and there is no edit to judge, no part to rename and no empty file to create. */
+  /** True if all pieces are durable, and there is no edit to judge, no part to rename and no empty file to create. */
   get isSettled(): boolean {
     const { info, rows, own, edits } = this.#parts;
     const hasEmptyFiles = own.mayCreate && info.files.some((index) => isEmptyFile(info, index));
@@ -189,22 +189,22 @@ export class ChunkStore {
     beginAttributes(this.#parts, source, applied);
   }
 
-  /** Gives the existing files their attributes now, durably. No chunk may be doubtful. @throws {FileError} */
+  /** Gives the existing files their attributes now, durably. No piece may be unverified. @throws {FileError} */
   applyAttributes(): void {
     applyAttributes(this.#parts);
   }
 
   /**
-   * Checks that all missing chunks may be written. Call it before the download starts, once no chunk is doubtful.
-   * Changes nothing if a file is in the way. `PossibleCopies` are judged later, by `ChunkWriter`.
+   * Checks that all missing pieces may be written. Call it before the download starts, once no piece is unverified.
+   * Changes nothing if a file is in the way. `PossibleCopies` are judged later, by `PieceWriter`.
    * @param overwrite allows replacing the user's files, which include edited ones. Each one stays until its
-   *   replacement is complete, and its correct chunks are copied
-   * @returns chunks that are lost with the replaced files
-   * @throws {FileError} as `surveyFiles`; {@link LostChunksError}
+   *   replacement is complete, and its correct pieces are copied
+   * @returns pieces that are lost with the replaced files
+   * @throws {FileError} as `surveyFiles`; {@link LostPiecesError}
    */
   claim(overwrite = false): number[] {
     const { own, edits, finalNames, isSequential, isWanted } = this.#parts;
-    // The user may still restore a shared file that was changed. It is in the way only once a chunk for it arrives.
+    // The user may still restore a shared file that was changed. It is in the way only once a piece for it arrives.
     if (own.isShared && !overwrite) return [];
     const { ours, replaced, dropped } = surveyFiles(this.#parts, this.#wanted, overwrite);
     edits.unfinish();
@@ -215,62 +215,62 @@ export class ChunkStore {
       edits.overrule(index);
       this.writer.makeReady(index);
       const isNamedNow = isSequential && isWanted(index) && this.names.isPart(index) && !finalNames.isGivenUp(index);
-      if (isNamedNow && finalNames.databaseWith(index).length === 0 && !edits.lookAt(index)) finalNames.take(index);
+      if (isNamedNow && finalNames.databaseWith(index).length === 0 && !edits.inspect(index)) finalNames.take(index);
     }
     if (this.isGroupFull) this.flush();
     return lost;
   }
 
   /**
-   * Records the result of hashing a chunk on disk.
-   * @returns true if the chunk counts: its hash matches, and its files are not too long
-   * @throws {LostChunksError} {@link FileError}
+   * Records the result of hashing a piece on disk.
+   * @returns true if the piece counts: its hash matches, and its files are not too long
+   * @throws {LostPiecesError} {@link FileError}
    */
   checked(piece: number, isRight: boolean): boolean {
     const { rows, edits } = this.#parts;
     if (this.have.has(piece)) return true;
-    this.doubtful.remove(piece);
+    this.unverified.remove(piece);
     if (isRight && this.writer.count(piece)) {
       if (this.isGroupFull) this.flush();
       return true;
     }
     if (!rows.saved.has(piece)) return false;
-    edits.lostChunk(Array.from(this.writer.spansOf(piece), ({ file }) => file));
+    edits.lostPiece(Array.from(this.writer.spansOf(piece), ({ file }) => file));
     rows.drop([piece]);
     return false;
   }
 
-  /** Marks all chunks as doubtful for a re-check. The caller then calls `checked` for each. */
-  doubtAll(): void {
+  /** Marks all pieces as unverified for a re-check. The caller then calls `checked` for each. */
+  markAllUnverified(): void {
     const { info, files, rows, verified, edits, finalNames } = this.#parts;
     // An open file may have been deleted and replaced.
     files.close();
-    for (const piece of this.have) this.writer.forgetChunk(piece);
+    for (const piece of this.have) this.writer.forgetPiece(piece);
     for (let index = 0; index < info.files.length; index++) this.writer.forgetFile(index);
     edits.beginRecheck();
-    rows.doubtAll();
+    rows.markAllUnverified();
     for (const index of verified.indexes) finalNames.locate(index);
     rows.saveStamps();
   }
 
   /**
-   * Trusts files that were hashed a moment ago to create the torrent. Files changed since then stay doubtful.
+   * Trusts files that were hashed a moment ago to create the torrent. Files changed since then stay unverified.
    * @param hashed their states before they were hashed
    * @param areCopies true if this peer created the files, from an upload or a URL
-   * @throws {FileError} {@link LostChunksError}
+   * @throws {FileError} {@link LostPiecesError}
    */
   adopt(hashed: StateTable, areCopies = false): void {
     const { info, rows, own, verified } = this.#parts;
     if (areCopies) own.areCopies();
     const unchanged: number[] = [];
     const changed = new Set<number>();
-    for (const index of this.#looked) {
+    for (const index of this.#inspected) {
       if (verified.isAsIn(hashed, index)) unchanged.push(index);
       else for (const piece of piecesOf(info, index)) changed.add(piece);
     }
-    for (const piece of [...this.doubtful]) {
+    for (const piece of [...this.unverified]) {
       if (changed.has(piece)) continue;
-      this.doubtful.remove(piece);
+      this.unverified.remove(piece);
       rows.join(piece);
     }
     endGroup(this.#parts, this.writer, unchanged);
@@ -296,7 +296,7 @@ export class ChunkStore {
   /**
    * Passes on to the next version of a shared path the files that this one has verified in the same states. Their
    * entries move along, so this one would be hashed again if it were ever opened again.
-   * @returns its `ChunkStoreOptions.carried`; undefined if a version that has failed since has taken the entries
+   * @returns its `PieceStoreOptions.carried`; undefined if a version that has failed since has taken the entries
    */
   carry(next: ContentInfo, hashed: StateTable): StateTable | undefined {
     if (this.#hasCarried) return undefined;
@@ -333,7 +333,7 @@ export class ChunkStore {
   }
 
   /**
-   * Creates the empty files, which belong to no chunk. Leaves existing files alone, even if the user has written to
+   * Creates the empty files, which belong to no piece. Leaves existing files alone, even if the user has written to
    * them.
    * @param userModified these files stay away
    * @throws {FileError}
@@ -353,8 +353,8 @@ export class ChunkStore {
   }
 
   /**
-   * Gives all complete files their attributes and their final names, durably. Call it after `flush`, once no chunk is
-   * doubtful.
+   * Gives all complete files their attributes and their final names, durably. Call it after `flush`, once no piece is
+   * unverified.
    * @returns the attributes that the disk did not keep
    * @throws {FileError} FILE_EXISTS if the user has a file under the name of a wanted one
    */
@@ -365,17 +365,17 @@ export class ChunkStore {
   }
 
   /**
-   * Marks chunks as doubtful if another program changed their files since they were verified.
-   * @param indexes of the files to look at. Default: all
-   * @returns these chunks
+   * Marks pieces as unverified if another program changed their files since they were verified.
+   * @param indexes of the files to inspect. Default: all
+   * @returns these pieces
    * @throws {FileError}
    */
-  doubtChanged(indexes: readonly number[] = this.#parts.verified.indexes): number[] {
+  markChanged(indexes: readonly number[] = this.#parts.verified.indexes): number[] {
     const { info, files, rows, verified, edits } = this.#parts;
     const changed = edits.suspectChanged(indexes);
-    // The user may have undone an edit, so the lost chunks of these files are hashed too.
+    // The user may have undone an edit, so the lost pieces of these files are hashed too.
     const ofTaken = verified.isFinished ? changed.flatMap((index) => piecesOf(info, index)) : [];
-    const pieces = [...new Set([...rows.doubtSuspects(), ...ofTaken])];
+    const pieces = [...new Set([...rows.markSuspects(), ...ofTaken])];
     if (pieces.length === 0) return pieces;
     // The path may now lead to another file than the open one.
     files.close();
@@ -406,7 +406,7 @@ export class ChunkStore {
     return this.#parts.own.deletable((index) => this.mayBeEdited(index), leaving);
   }
 
-  /** Returns whether another program has changed a file, unless its chunks were found right since. @throws {FileError} */
+  /** Returns whether another program has changed a file, unless its pieces were found right since. @throws {FileError} */
   mayBeEdited(index: number): boolean {
     const { verified, edits } = this.#parts;
     return verified.wasChanged(index) || (edits.has(index) && !isComplete(this.#parts, index));
@@ -423,19 +423,19 @@ export class ChunkStore {
     this.#parts.own.delete(indexes);
   }
 
-  /** Returns the states that were found on opening, which `takeNews` would otherwise have. */
+  /** Returns the states that were found on opening, which `takeChanges` would otherwise have. */
   takeStates(): StateTable {
     return this.#parts.verified.takeAll();
   }
 
   /** Returns what threads that read the files must learn since the last call. */
-  takeNews(): FileNews {
-    return this.#parts.edits.takeNews();
+  takeChanges(): FileChanges {
+    return this.#parts.edits.takeChanges();
   }
 
   /**
    * Ends the group: syncs its files, writes its rows, and renames the files that are complete.
-   * @throws {LostChunksError} if that fails; the store then no longer counts the chunks of the group
+   * @throws {LostPiecesError} if that fails; the store then no longer counts the pieces of the group
    */
   flush(): void {
     endGroup(this.#parts, this.writer);
@@ -447,9 +447,9 @@ export class ChunkStore {
   }
 
   /**
-   * Stops cleanly: makes the open group durable and leaves doubtful chunks doubtful. The database and the files stay
+   * Stops cleanly: makes the open group durable and leaves unverified pieces unverified. The database and the files stay
    * open. May be called more than once.
-   * @throws {LostChunksError}
+   * @throws {LostPiecesError}
    */
   close(): void {
     if (this.#closed) return;
@@ -458,17 +458,17 @@ export class ChunkStore {
     this.#parts.rows.close();
   }
 
-  /** Finds the files, and decides which chunks to trust. */
+  /** Finds the files, and decides which pieces to trust. */
   #begin(purpose: Purpose): void {
     const isSource = purpose === 'share';
     const { info, rows, own, verified, edits, finalNames } = this.#parts;
     for (let index = 0; index < info.files.length; index++) {
       if (verified.isKnown(index)) this.writer.foundWhole(index);
-      else if (info.files.hasBytes(index)) this.#looked.add(index);
+      else if (info.files.hasBytes(index)) this.#inspected.add(index);
     }
     const known = this.#database.knownFiles(this.#sha1);
     rows.begin(known.isClean, () => {
-      for (const index of own.isAbsent() ? [] : this.#looked) {
+      for (const index of own.isAbsent() ? [] : this.#inspected) {
         // Renaming changes the state, so a part cannot have been saved with the state of the file that has its final
         // name.
         const stamp = known.stampOf(index);
@@ -481,7 +481,7 @@ export class ChunkStore {
       verified.isFinished =
         !own.isShared &&
         (Iterator.from(this.#wanted).every((piece) => rows.saved.has(piece)) || known.hasMark(USER_MODIFIED));
-      return edits.compare(this.#looked, known, purpose === 'get');
+      return edits.compare(this.#inspected, known, purpose === 'get');
     });
   }
 

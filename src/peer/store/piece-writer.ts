@@ -3,17 +3,17 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { FileError, type NewFile } from '../disk/file-layer.ts';
 import { findHoles } from '../disk/holes.ts';
-import { type ChunkRun, runsOf } from './piece-runs.ts';
 import type { ModesAndTimes } from './modes-and-times.ts';
 import type { FileEdits, StoreFiles } from './ownership/file-edits.ts';
 import type { FinalNames } from './ownership/final-names.ts';
 import type { PossibleCopies } from './ownership/possible-copies.ts';
 import { changeError } from './ownership/sealed-files.ts';
 import { partsOfPiece, storedSpans } from './piece-parts.ts';
+import { type PieceRun, runsOf } from './piece-runs.ts';
 
 const NO_BYTES = new Uint8Array(0);
 
-/** What the parts of a `ChunkStore` share. */
+/** What the parts of a `PieceStore` share. */
 export interface StoreParts extends StoreFiles {
   readonly edits: FileEdits;
   readonly finalNames: FinalNames;
@@ -24,14 +24,14 @@ export interface StoreParts extends StoreFiles {
   readonly isWanted: (index: number) => boolean;
 }
 
-/** Creates the files of a content, and writes chunks to them. `index` is a file's index in the torrent. Methods throw `FileError`. */
-export class ChunkWriter {
+/** Creates the files of a content, and writes pieces to them. `index` is a file's index in the torrent. Methods throw `FileError`. */
+export class PieceWriter {
   readonly #store: StoreParts;
   /** Files that were found to have their full length. */
   readonly #whole: Bitfield;
   /** Files of `#whole` that this peer may write to. */
   readonly #ready: Bitfield;
-  /** Correct chunks in files that are still too short. They get rows only once the files have their full length. */
+  /** Correct pieces in files that are still too short. They get rows only once the files have their full length. */
   readonly #early = new LazySet<number>();
 
   constructor(options: StoreParts) {
@@ -40,7 +40,7 @@ export class ChunkWriter {
     this.#ready = new Bitfield(options.info.files.length);
   }
 
-  /** Returns the spans of a chunk, without those in pad files. */
+  /** Returns the spans of a piece, without those in pad files. */
   spansOf(piece: number): FileSpan[] {
     return storedSpans(this.#store.info, piece);
   }
@@ -54,56 +54,55 @@ export class ChunkWriter {
     return this.#whole.has(index);
   }
 
-  /** Returns whether a correct chunk cannot have a row yet, because one of its files is too short. */
+  /** Returns whether a correct piece cannot have a row yet, because one of its files is too short. */
   isEarly(piece: number): boolean {
     return this.#early.has(piece);
   }
 
-  /** Looks at a file again before its next use. */
+  /** Inspects a file again before its next use. */
   forgetFile(index: number): void {
     this.#whole.remove(index);
     this.#ready.remove(index);
   }
 
-  /** Takes note that a chunk is no longer known to be correct. */
-  forgetChunk(piece: number): void {
+  /** Takes note that a piece is no longer known to be correct. */
+  forgetPiece(piece: number): void {
     this.#early.delete(piece);
   }
 
   /**
-   * Writes verified chunks, and adds them to the open group.
-   * @param chunks by piece
+   * Writes verified pieces, and adds them to the open group.
    * @param afterRun may end the group
-   * @throws {FileError} if a chunk could not be written, and so is not in the store; FILE_EXISTS if the user has a
+   * @throws {FileError} if a piece could not be written, and so is not in the store; FILE_EXISTS if the user has a
    *   file there
    */
-  write(chunks: ReadonlyMap<number, Uint8Array>, afterRun: () => void): void {
+  write(byPiece: ReadonlyMap<number, Uint8Array>, afterRun: () => void): void {
     const { info, rows } = this.#store;
-    const missing = new Map(chunks);
-    for (const piece of chunks.keys()) if (rows.have.has(piece)) missing.delete(piece);
+    const missing = new Map(byPiece);
+    for (const piece of byPiece.keys()) if (rows.have.has(piece)) missing.delete(piece);
     for (const run of runsOf(info, missing)) {
-      const pieces = run.chunks.map((_, index) => run.first + index);
-      rows.drop(pieces);
-      for (const piece of pieces) rows.doubtful.remove(piece);
+      const indexes = run.pieces.map((_, index) => run.first + index);
+      rows.drop(indexes);
+      for (const piece of indexes) rows.unverified.remove(piece);
       this.#writeRun(run);
       afterRun();
     }
   }
 
-  #writeRun({ first, chunks }: ChunkRun): void {
-    if (chunks.length === 1) {
-      this.#writeChunk(first, chunks[0]);
+  #writeRun({ first, pieces }: PieceRun): void {
+    if (pieces.length === 1) {
+      this.#writePiece(first, pieces[0]);
       return;
     }
     const [{ file, offset }] = this.spansOf(first);
-    if (this.#ready.has(file) || this.makeReady(file)) this.#requireGap(file, offset, chunks);
+    if (this.#ready.has(file) || this.makeReady(file)) this.#requireGap(file, offset, pieces);
     else this.create([file]);
-    this.#writeParts(file, offset, chunks);
-    for (const index of chunks.keys()) this.#store.rows.join(first + index);
+    this.#writeParts(file, offset, pieces);
+    for (const index of pieces.keys()) this.#store.rows.join(first + index);
   }
 
   /** It may reach into any number of files. */
-  #writeChunk(piece: number, bytes: Uint8Array): void {
+  #writePiece(piece: number, bytes: Uint8Array): void {
     const { info, rows, own, verified, possibleCopies } = this.#store;
     const existing: [FileSpan, Uint8Array][] = [];
     const filled = new Map<number, Uint8Array>();
@@ -115,7 +114,7 @@ export class ChunkWriter {
         continue;
       }
       const isAll = length === info.files.lengthOf(file) && this.#needsPart(file);
-      // For a small file, looking again would cost more than it saves. Renaming finds a file that has appeared meanwhile.
+      // For a small file, checking again would cost more than it saves. Renaming finds a file that has appeared meanwhile.
       const isNew = isAll && own.mayCreate && !verified.stateOf(file) && !this.#store.names.isPart(file);
       if (!isNew && (this.#ready.has(file) || this.makeReady(file))) {
         this.#requireGap(file, offset, [part]);
@@ -151,7 +150,7 @@ export class ChunkWriter {
   }
 
   /**
-   * Counts a chunk that is correct on the disk. It joins the open group once all its files have their full length.
+   * Counts a piece that is correct on the disk. It joins the open group once all its files have their full length.
    * @returns false if it cannot count, because one of its files is too long
    */
   count(piece: number): boolean {
@@ -194,13 +193,13 @@ export class ChunkWriter {
    */
   makeReady(index: number): boolean {
     const { info, files, names, rows, own, edits, attributes } = this.#store;
-    edits.lookAtNumbered(index);
+    edits.inspectNumbered(index);
     const there = own.require(index);
     if (!there) return false;
     const length = info.files.lengthOf(index);
     // The user may have filled a file that the content leaves empty.
     if (there.bytes !== length && length > 0) {
-      // The file had its full length when its chunks were verified.
+      // The file had its full length when its pieces were verified.
       if (this.#whole.has(index)) this.requireLength(index);
       rows.drop(piecesOf(info, index));
       attributes.written(index);
@@ -215,7 +214,7 @@ export class ChunkWriter {
     return true;
   }
 
-  /** Adds the correct chunks of a file to the open group that waited for it to have its full length. */
+  /** Adds the correct pieces of a file to the open group that waited for it to have its full length. */
   #joinEarly(index: number): void {
     if (this.#early.size === 0) return;
     for (const piece of piecesOf(this.#store.info, index)) {
@@ -262,7 +261,7 @@ export class ChunkWriter {
     throw own.otherDataError(index, isWanted(index));
   }
 
-  /** A finished file may share a chunk with one that was lost. It keeps its time if it is left alone. */
+  /** A finished file may share a piece with one that was lost. It keeps its time if it is left alone. */
   #hasAlready(index: number, offset: number, bytes: Uint8Array): boolean {
     const { names, verified } = this.#store;
     return !names.isPart(index) && !verified.wasChanged(index) && this.#hasBytes(index, offset, bytes);
@@ -300,7 +299,7 @@ export class ChunkWriter {
     return this.#store.info.files.isExecutable(index) ? 0o777 : 0o666;
   }
 
-  /** Compares the lengths of a chunk's files with the torrent. */
+  /** Compares the lengths of a piece's files with the torrent. */
   #compareLengths(piece: number): 'equal' | 'longer' | 'shorter' {
     const { info, files, names } = this.#store;
     let result: 'equal' | 'longer' | 'shorter' = 'equal';

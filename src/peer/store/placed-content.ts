@@ -25,16 +25,16 @@ import { Reading } from './reading/reading.ts';
 import { adjacentBuffers } from './shared-buffers.ts';
 import {
   type ArrivedPiece,
-  type ChunkToWrite,
   type ClaimChoices,
   type ClaimedFiles,
   type ContentLocation,
   type ContentToOpen,
-  type FileNews,
-  type FoundChunks,
+  type FileChanges,
+  type FoundPieces,
   notOpen,
   type OpenContent,
   type OpenedContent,
+  type PieceToWrite,
   type StoreError,
   type WritingCalls,
 } from './storage-messages.ts';
@@ -69,7 +69,7 @@ export interface StorageListener {
   manifestSaved?(sha1: string, hash: string): void;
 }
 
-type Found = Pick<OpenContent, 'have' | 'doubtful' | 'isSettled'>;
+type Found = Pick<OpenContent, 'have' | 'unverified' | 'isSettled'>;
 
 /** Error codes of reads from a sealed file that has changed. */
 export const CHANGES: ReadonlySet<string> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT']);
@@ -121,7 +121,7 @@ export class PlacedContent implements ContentStorage {
   /** Defined while it is open. */
   #layout: ContentInfo | undefined;
   /** Undefined until the first piece arrives. */
-  #batches: Batches<ChunkToWrite, boolean> | undefined;
+  #batches: Batches<PieceToWrite, boolean> | undefined;
   /** Its files that changed since they were sealed. */
   #changed: ChangedFiles | undefined;
 
@@ -155,7 +155,7 @@ export class PlacedContent implements ContentStorage {
   }
 
   async #opened(wanted: ContentToOpen, pieceCount: number, answer: OpenedContent): Promise<OpenContent> {
-    const { states, news, parts, follows, ...opened } = answer;
+    const { states, changes, parts, follows, ...opened } = answer;
     const { savedAs, renamed } = opened;
     const { sha1, folder, metainfo, copies } = wanted;
     const layout = infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed);
@@ -166,7 +166,7 @@ export class PlacedContent implements ContentStorage {
 
     this.#layout = layout;
     this.#shared.open.set(sha1, this);
-    this.#learn(news);
+    this.#learn(changes);
     if (!bitfields.have.isFull && layout.size >= LARGE_CONTENT_BYTES) {
       if (!wanted.hashed) expectWork(this.#shared.scope, 'pieces');
       const load = () => import('../disk/linux-huge-pages.ts');
@@ -198,9 +198,9 @@ export class PlacedContent implements ContentStorage {
   }
 
   async claim(choices: ClaimChoices = {}): Promise<ClaimedFiles> {
-    const { news, ...claimed } = await this.#shared.writing.call('claim', this.#sha1, choices);
+    const { changes, ...claimed } = await this.#shared.writing.call('claim', this.#sha1, choices);
     this.#shared.idle.used(this.#sha1);
-    this.#learn(news);
+    this.#learn(changes);
     return claimed;
   }
 
@@ -232,12 +232,12 @@ export class PlacedContent implements ContentStorage {
     }
   }
 
-  async #send(chunks: readonly ChunkToWrite[]): Promise<boolean[]> {
+  async #send(pieces: readonly PieceToWrite[]): Promise<boolean[]> {
     this.#shared.ownChanges++;
-    const endWrite = this.#shared.reading.beginWrite(this.#sha1, this.#outerFiles(chunks));
+    const endWrite = this.#shared.reading.beginWrite(this.#sha1, this.#outerFiles(pieces));
     try {
-      const { areRight, news } = await this.#shared.writing.call('write', this.#sha1, chunks);
-      this.#learn(news);
+      const { areRight, changes } = await this.#shared.writing.call('write', this.#sha1, pieces);
+      this.#learn(changes);
       this.#shared.wroteMs = this.#shared.fileClock.now();
       return areRight;
     } finally {
@@ -251,19 +251,19 @@ export class PlacedContent implements ContentStorage {
     return await this.#shared.writing.call('checked', this.#sha1, piece, isRight);
   }
 
-  async doubtAll(): Promise<void> {
-    this.#startAnew(await this.#shared.writing.call('doubtAll', this.#sha1));
+  async markAllUnverified(): Promise<void> {
+    this.#startAnew(await this.#shared.writing.call('markAllUnverified', this.#sha1));
   }
 
-  async finish(looksForChanges: boolean): Promise<readonly number[]> {
-    const { changed, news, notCopied } = await this.#shared.writing.call('finish', this.#sha1, looksForChanges);
+  async finish(checksForChanges: boolean): Promise<readonly number[]> {
+    const { changed, changes, notCopied } = await this.#shared.writing.call('finish', this.#sha1, checksForChanges);
     if (changed.length > 0) {
-      this.#startAnew(news);
+      this.#startAnew(changes);
       return changed;
     }
-    this.#learn(news);
+    this.#learn(changes);
     if (notCopied) for (const listener of this.#shared.listeners) listener.applied?.(this.#sha1, notCopied);
-    if (news.states.indexes.length > 0) this.#shared.wroteMs = this.#shared.fileClock.now();
+    if (changes.states.indexes.length > 0) this.#shared.wroteMs = this.#shared.fileClock.now();
     // Programs may change a file as soon as it is reported complete. Wait, so that their change gets a later time than
     // our write.
     const waitMs = this.#shared.wroteMs + CLOCK_TICK_MS - this.#shared.fileClock.now();
@@ -272,15 +272,15 @@ export class PlacedContent implements ContentStorage {
   }
 
   /**
-   * Looks whether another program has changed some files of a finished content.
+   * Checks whether another program has changed some files of a finished content.
    * @returns as `finish`
    */
-  async lookAt(indexes: readonly number[]): Promise<readonly number[]> {
+  async inspect(indexes: readonly number[]): Promise<readonly number[]> {
     // Starting anew forgets which files an upload has found changed, so the writing thread must learn of them.
     const all = new Set([...indexes, ...(this.#changed?.indexes ?? [])]);
-    const { changed, news } = await this.#shared.writing.call('lookAt', this.#sha1, [...all]);
-    if (changed.length > 0) this.#startAnew(news);
-    else this.#learn(news);
+    const { changed, changes } = await this.#shared.writing.call('inspect', this.#sha1, [...all]);
+    if (changed.length > 0) this.#startAnew(changes);
+    else this.#learn(changes);
     return changed;
   }
 
@@ -306,7 +306,7 @@ export class PlacedContent implements ContentStorage {
         if (!this.#isUnproven(offset, into.length)) return;
       } catch (error) {
         if (!CHANGES.has((error as StoreError).code) || !this.#layout) throw error;
-        const hasChanged = await this.#changedFiles().look(offset, into.length);
+        const hasChanged = await this.#changedFiles().inspect(offset, into.length);
         // The read may have met a write or a renaming of this peer.
         if (hasChanged || ownChanges !== this.#shared.ownChanges) continue;
         // Another read may have noticed it first, so try once more.
@@ -334,15 +334,15 @@ export class PlacedContent implements ContentStorage {
   }
 
   /**
-   * Returns the indexes of the files that chunks may share with others. Nobody reads those in between before their
-   * chunk is there.
+   * Returns the indexes of the files that pieces may share with others. Nobody reads those in between before their
+   * piece is there.
    */
-  #outerFiles(chunks: readonly ChunkToWrite[]): number[] {
+  #outerFiles(pieces: readonly PieceToWrite[]): number[] {
     const layout = this.#layout;
     if (!layout) return [];
     const { files, pieceLength } = layout;
     const indexes = new Set<number>();
-    for (const { piece } of chunks) {
+    for (const { piece } of pieces) {
       indexes.add(fileAt(files, piece * pieceLength));
       indexes.add(fileAt(files, Math.min(layout.size, (piece + 1) * pieceLength) - 1));
     }
@@ -350,7 +350,7 @@ export class PlacedContent implements ContentStorage {
   }
 
   /** Seals files as the writing thread left them. */
-  #learn({ states, edited }: FileNews): void {
+  #learn({ states, edited }: FileChanges): void {
     if (states.indexes.length > 0) this.#shared.ownChanges++;
     this.#shared.reading.seal(this.#sha1, states);
     if (edited.length === 0 || !this.#layout) return;
@@ -363,11 +363,11 @@ export class PlacedContent implements ContentStorage {
   async #catchUp(): Promise<void> {
     // If it was closed during a read, the changes belong to whoever has opened it again.
     if (!this.#layout) return;
-    this.#learn(await this.#shared.writing.call('news', this.#sha1));
+    this.#learn(await this.#shared.writing.call('takeChanges', this.#sha1));
   }
 
-  /** Takes the states of files whose chunks the caller will hash again. */
-  #startAnew({ states }: FileNews): void {
+  /** Takes the states of files whose pieces the caller will hash again. */
+  #startAnew({ states }: FileChanges): void {
     this.#forgetChanges();
     this.#shared.reading.seal(this.#sha1, states);
     this.#reopenForHashing();
@@ -385,9 +385,9 @@ export class PlacedContent implements ContentStorage {
     return this.#changed?.isUnproven(offset, length) ?? false;
   }
 
-  /** See `ChangedFiles.isImpatient`. */
+  /** See `ChangedFiles.givesUpEarly`. */
   giveUpEarly(when: () => boolean): void {
-    if (this.#layout) this.#changedFiles().isImpatient = when;
+    if (this.#layout) this.#changedFiles().givesUpEarly = when;
   }
 
   #changedFiles(): ChangedFiles {
@@ -416,8 +416,12 @@ export class PlacedContent implements ContentStorage {
   }
 }
 
-function bitfieldsOf({ have, doubtful, isSettled }: FoundChunks, pieceCount: number): Found {
-  return { have: Bitfield.fromWire(have, pieceCount), doubtful: Bitfield.fromWire(doubtful, pieceCount), isSettled };
+function bitfieldsOf({ have, unverified, isSettled }: FoundPieces, pieceCount: number): Found {
+  return {
+    have: Bitfield.fromWire(have, pieceCount),
+    unverified: Bitfield.fromWire(unverified, pieceCount),
+    isSettled,
+  };
 }
 
 function* copyOf(bytes: Uint8Array): Steps<Uint8Array> {

@@ -6,13 +6,13 @@ import { formatBytes } from '../../runtime/text/format-bytes.ts';
 import { type ManifestChunks, ZEROS } from '../base/manifest/manifest.ts';
 import { FileError } from '../disk/file-layer.ts';
 import { allocatedBytes, freeBytes } from '../disk/free-space.ts';
-import type { ChunkStore } from './piece-store.ts';
 import { isZeroPiece } from './piece-hash.ts';
+import type { PieceStore } from './piece-store.ts';
 
 export interface SpaceQuery {
   /** With the paths that its files have on this disk. */
   readonly info: ContentInfo;
-  readonly store: Pick<ChunkStore, 'have' | 'unwanted' | 'names'>;
+  readonly store: Pick<PieceStore, 'have' | 'unwanted' | 'names'>;
   /** The real path of the download folder. */
   readonly folder: string;
   /** From `mountsOf`. */

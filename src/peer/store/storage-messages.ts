@@ -46,17 +46,17 @@ export interface WritingCalls extends EntryCalls {
   /** Checks a manifest against the torrent, and stores it. Returns its hash. */
   saveManifest(sha1: string, bytes: Uint8Array): string;
   storedVersion(sha1: string): StoredVersion | undefined;
-  /** Writes those of the chunks that have the right hash, and says which they are. */
-  write(sha1: string, chunks: readonly ChunkToWrite[]): { readonly areRight: boolean[]; readonly news: FileNews };
-  /** Takes the result of hashing a chunk on the disk. Returns false also if its files are too long. */
+  /** Writes those of the pieces that have the right hash, and says which they are. */
+  write(sha1: string, pieces: readonly PieceToWrite[]): { readonly areRight: boolean[]; readonly changes: FileChanges };
+  /** Takes the result of hashing a piece on the disk. Returns false also if its files are too long. */
   checked(sha1: string, piece: number, isRight: boolean): boolean;
-  /** Prepares for downloading the missing chunks. */
-  claim(sha1: string, choices: ClaimChoices): ClaimedFiles & { readonly news: FileNews };
+  /** Prepares for downloading the missing pieces. */
+  claim(sha1: string, choices: ClaimChoices): ClaimedFiles & { readonly changes: FileChanges };
   /** Records which files the user does not want, as a bit field of file indexes. */
   choose(sha1: string, unwanted: Uint8Array): void;
-  finish(sha1: string, looksForChanges: boolean): FinishedContent;
-  /** Like `finish` of a finished content, but looks only at these files. */
-  lookAt(sha1: string, indexes: readonly number[]): Pick<FinishedContent, 'changed' | 'news'>;
+  finish(sha1: string, checksForChanges: boolean): FinishedContent;
+  /** Like `finish` of a finished content, but checks only these files. */
+  inspect(sha1: string, indexes: readonly number[]): Pick<FinishedContent, 'changed' | 'changes'>;
   /** See `findUserModified`. */
   userModified(sha1: string): UserModified | undefined;
   /** See `fileConditions`. */
@@ -65,9 +65,9 @@ export interface WritingCalls extends EntryCalls {
   readUntouched(sha1: string, offset: number, into: Uint8Array): boolean;
   /** Takes note that changed files were hashed again and are correct in these states. */
   verified(sha1: string, states: FileStates): void;
-  doubtAll(sha1: string): FileNews;
+  markAllUnverified(sha1: string): FileChanges;
   /** Files are renamed when a group ends, which may happen between two calls. */
-  news(sha1: string): FileNews;
+  takeChanges(sha1: string): FileChanges;
   /** Ends its group and closes its files until their next use. */
   forgetFiles(sha1: string): void;
   saveNotCopied(sha1: string, notCopied: OpenedContent['notCopied']): void;
@@ -144,7 +144,7 @@ export interface ArrivedPiece {
   readonly bytes: Uint8Array;
 }
 
-export interface ChunkToWrite {
+export interface PieceToWrite {
   readonly piece: number;
   readonly bytes: SentBytes;
   /** Undefined if it has not been hashed yet. */
@@ -177,13 +177,13 @@ export interface PassedContent extends Omit<ContentLocation, 'info'> {
   readonly info: PassedInfo;
 }
 
-/** What one look at each wanted file has shown. */
+/** What one inspect each wanted file has shown. */
 export interface FileSurvey {
   /** Indexes of the files that are not under their final names, and of those that are too long. */
   readonly missing: readonly number[];
   readonly longer: readonly number[];
   /** False if verifying the files would find nothing new. */
-  readonly hasNews: boolean;
+  readonly needsVerifying: boolean;
 }
 
 /**
@@ -192,7 +192,7 @@ export interface FileSurvey {
  */
 export type Purpose = 'share' | 'get' | 'resume';
 
-/** The files from which a torrent was just made. See `ChunkStore.adopt` and `MadeTorrent`. */
+/** The files from which a torrent was just made. See `PieceStore.adopt` and `MadeTorrent`. */
 export interface HashedFiles {
   readonly states: StateTable;
   readonly unreadPieces?: Uint8Array | undefined;
@@ -213,27 +213,27 @@ export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
   /** With `share`: the open version of the same path that it replaces, and whose rows it takes over. */
   readonly replaces?: string | undefined;
 
-  /** See `ChunkStoreOptions`. */
+  /** See `PieceStoreOptions`. */
   readonly isSequential?: boolean | undefined;
   /** Replaces its stored manifest. */
   readonly manifest?: Uint8Array | undefined;
 }
 
-/** The existing chunks, as bitfields in wire format. */
-export interface FoundChunks {
+/** The existing pieces, as bitfields in wire format. */
+export interface FoundPieces {
   /** True if the content is complete as it is, so that `claim` and `finish` have nothing to do now. */
   readonly isSettled: boolean;
   readonly have: Uint8Array;
-  /** Chunks that must be hashed before they count. */
-  readonly doubtful: Uint8Array;
+  /** Pieces that must be hashed before they count. */
+  readonly unverified: Uint8Array;
 }
 
-/** What has happened to the files since the last reply with such news. */
-export interface FileNews {
+/** What has happened to the files since the last reply that had these fields. */
+export interface FileChanges {
   /** The states in which files were verified or written. */
   readonly states: StateChanges;
   /**
-   * Indexes of the files that another program had changed before a write. Their new states do not prove their chunks.
+   * Indexes of the files that another program had changed before a write. Their new states do not prove their pieces.
    */
   readonly edited: readonly number[];
 }
@@ -256,7 +256,7 @@ export interface UserModified {
 export interface ClaimChoices {
   /** Allows replacing the user's files that are in the way, which include edited ones. */
   readonly overwrite?: boolean;
-  /** False leaves a finished download as the user has made it. By default, its missing chunks are wanted again. */
+  /** False leaves a finished download as the user has made it. By default, its missing pieces are wanted again. */
   readonly isAsked?: boolean;
   /** Creates the links and empty folders that a finished folder has lost. */
   readonly restoresTree?: boolean;
@@ -265,16 +265,16 @@ export interface ClaimChoices {
 export interface ClaimedFiles {
   /** Defined if the files are left to the user. */
   readonly userModified?: UserModified | undefined;
-  /** Chunks that are lost with replaced files. */
+  /** Pieces that are lost with replaced files. */
   readonly lost: readonly number[];
 }
 
-export interface OpenedContent extends FoundChunks {
+export interface OpenedContent extends FoundPieces {
   /** `PartNames.shared`. */
   readonly parts: Uint8Array;
   /** The states in which its files were found. */
   readonly states: StateTable;
-  readonly news: FileNews;
+  readonly changes: FileChanges;
   /** The name of its file or folder. */
   readonly savedAs: string;
   readonly renamed: RenamedPaths;
@@ -306,12 +306,12 @@ export interface OpenContent
   readonly unwanted: Bitfield;
   /** Pieces that are present and verified, and pieces to hash. */
   readonly have: Bitfield;
-  readonly doubtful: Bitfield;
+  readonly unverified: Bitfield;
 }
 
 export interface FinishedContent {
-  readonly news: FileNews;
-  /** Chunks to hash again, because another program changed their files. */
+  readonly changes: FileChanges;
+  /** Pieces to hash again, because another program changed their files. */
   readonly changed: readonly number[];
   /** What this call could not apply of the manifest; undefined if there was nothing to apply. */
   readonly notCopied: readonly NotCopied[] | undefined;
@@ -320,7 +320,7 @@ export interface FinishedContent {
 /** An error from one of the store's threads, with the code of the original error (`FileError`, `StorageError`, ...). */
 export class StoreError extends CodedError {
   override readonly name = 'StoreError';
-  /** With CHUNKS_LOST: the chunks that must be downloaded again. */
+  /** With CHUNKS_LOST: the pieces that must be downloaded again. */
   readonly pieces: readonly number[];
   /** See `InTheWayError`. */
   readonly paths: readonly string[] | undefined;

@@ -119,7 +119,7 @@ test('a file that has just got its final name is sent without the reading thread
   assert.equal(machine.threads.size, threads);
 });
 
-test('a store outlives the tasks of its scope, then saves its chunks and leaves nothing running', async () => {
+test('a store outlives the tasks of its scope, then saves its pieces and leaves nothing running', async () => {
   const { storage, scope, machine, clock, rows, sha1 } = await withOnePiece();
   const task = scope.child().run(async (signal) => {
     await once(signal, 'abort');

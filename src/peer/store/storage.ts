@@ -108,7 +108,9 @@ export class Storage {
 
   /** See `surveyWanted`. An external content has no files until they are in place. */
   async survey(sha1: string): Promise<FileSurvey> {
-    return this.external(sha1) ? { missing: [], longer: [], hasNews: true } : await this.#writing.call('survey', sha1);
+    return this.external(sha1)
+      ? { missing: [], longer: [], needsVerifying: true }
+      : await this.#writing.call('survey', sha1);
   }
 
   /** See `readUntouched`. @param into shared memory */

@@ -1,4 +1,4 @@
-// Looks into the database of another peer of the same user.
+// Reads the database of another peer of the same user.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -9,8 +9,8 @@ import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
 import { areKnownZeros, knownZeros } from '../base/zeros.ts';
 import { peer } from '../content/testing/test-managers.ts';
-import { ChunkRows } from './piece-rows.ts';
 import { PeerDatabase } from './database.ts';
+import { PieceRows } from './piece-rows.ts';
 import { PlacedContent } from './placed-content.ts';
 import { MIB, noise, publish } from './reuse/testing/test-versions.ts';
 import { PIECE, TestCopy } from './testing/test-copy.ts';
@@ -48,14 +48,14 @@ async function downloaded(t: TestContext): Promise<TestCopy> {
 
 /** Returns the pieces that a re-check finds wrong. */
 async function recheck({ storage, sha1, pieces }: TestCopy): Promise<number[]> {
-  await storage.of(sha1).doubtAll();
+  await storage.of(sha1).markAllUnverified();
   const wrong: number[] = [];
   for (const piece of pieces) if (!(await storage.of(sha1).check(piece))) wrong.push(piece);
   return wrong;
 }
 
 describe('Pieces of zeros', () => {
-  it('reach the store without any bytes to look at', async (t) => {
+  it('reach the store without any bytes to inspect', async (t) => {
     const put = t.mock.method(PlacedContent.prototype, 'write');
     await (await publish(t, undefined, filesOf(1), { pieceLength: PIECE })).get(await peer(t));
     const withBytes = put.mock.calls.flatMap((call) => call.arguments[0]).filter(({ bytes }) => !areKnownZeros(bytes));
@@ -72,7 +72,7 @@ describe('Pieces of zeros', () => {
   it('do not fill a group, so they cause few syncs', (t) => {
     const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
     t.after(() => database.close());
-    const rows = new ChunkRows(database, treeOf(1).info, () => new Map());
+    const rows = new PieceRows(database, treeOf(1).info, () => new Map());
     for (let piece = 1; piece <= 64; piece++) rows.join(piece);
     assert.equal(rows.groupBytes, PIECE);
   });

@@ -1,6 +1,3 @@
-// Which files of a download are wanted, and which are the user's. Only the loop of the content calls the async methods,
-// one at a time. They throw `StoreError`.
-
 import { isDeepStrictEqual } from 'node:util';
 import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
@@ -17,6 +14,12 @@ export interface FilesOwner extends Pick<DownloadStatus, 'info' | 'picker' | 'is
   userModifiedChanged(): void;
 }
 
+/**
+ * Tracks which files of a download the user has chosen, and which ones the user has moved, deleted or edited since. It
+ * tells the picker which pieces that leaves, and has the storage claim and finish the files.
+ *
+ * Only the loop of the content calls the async methods, one at a time. They throw `StoreError`.
+ */
 export class DownloadFiles {
   readonly #owner: FilesOwner;
   readonly #storage: Storage;
@@ -75,7 +78,7 @@ export class DownloadFiles {
     return this.#storage.fileConditions(this.#owner.sha1, indexes, this.#owner.isShared);
   }
 
-  /** Notes a choice, on which the next one may build before `saveChoice`. @returns whether it adds files */
+  /** Changes the choice in memory only; `saveChoice` stores it. @returns whether it adds files */
   choose(unwanted: Bitfield): boolean {
     const wantsMore = [...this.#unwanted].some((index) => !unwanted.has(index));
     if (wantsMore) {
@@ -102,13 +105,13 @@ export class DownloadFiles {
     this.#restoresTree = true;
   }
 
-  /** The download is finished. */
+  /** Call this when the download is finished. From then on, a changed file is the user's, and is not repaired unasked. */
   leaveToUser(): void {
     this.#isAsked = false;
     if (!this.#owner.isShared) this.#userModified ??= UNMODIFIED;
   }
 
-  /** The picker learns of the choice with `wantPieces`. */
+  /** Stores the choice, or undoes it if that fails. Call `wantPieces` afterwards. */
   async saveChoice(wantsMore: boolean): Promise<void> {
     const unwanted = this.#unwanted;
     try {
@@ -122,7 +125,7 @@ export class DownloadFiles {
     this.#savedUnwanted = unwanted;
   }
 
-  /** Learns what earlier runs have found modified, without a claim. No piece may be doubtful. */
+  /** Loads which files earlier runs have found modified, and changes nothing on the disk. No piece may be unverified. */
   async recallUserModified(): Promise<void> {
     const found = this.#isAsked ? undefined : await this.#storage.userModified(this.#owner.sha1);
     if (found?.files.length) this.#setUserModified(found);
@@ -139,7 +142,7 @@ export class DownloadFiles {
     this.#restoresTree = false;
     try {
       const { lost, userModified } = await this.#storage.of(sha1).claim(choices);
-      // An update that leaves edits does so whoever has asked for it.
+      // An update that keeps edits reports them even if the user has asked for all files.
       if (userModified && choices.isAsked) this.#isAsked = false;
       this.#setUserModified(userModified);
       // The user agreed to replace these files only, not any that appear later.
@@ -165,7 +168,7 @@ export class DownloadFiles {
     }
   }
 
-  /** Looks for files of a complete content that changed or vanished. @returns as `finish` */
+  /** Finds the files of a complete content that changed or vanished. @returns as `finish` */
   async verify(): Promise<readonly number[]> {
     const changed = await this.finish();
     // An empty file has no piece.
@@ -178,7 +181,7 @@ export class DownloadFiles {
     const { sha1, info } = this.#owner;
     const changed = await this.#storage
       .placed(sha1)
-      .lookAt(indexes)
+      .inspect(indexes)
       .catch((error: StoreError) => {
         this.#owner.lost(error.pieces ?? []);
         throw error;
@@ -207,6 +210,7 @@ export class DownloadFiles {
     this.#owner.userModifiedChanged();
   }
 
+  /** Tells the picker to fetch the pieces of the chosen files, except those that the user has modified. */
   wantPieces(): void {
     const { info, picker } = this.#owner;
     const wanted = wantedPieces(info, this.#savedUnwanted);

@@ -121,7 +121,7 @@ export class Download implements DownloadStatus {
     this.#storage = storage;
     this.notCopied = options.notCopied;
     this.#isSequential = choices.sequential ?? false;
-    this.doubtful = new DoubtfulPieces(options.doubtful, { info, sha1, storage, now });
+    this.doubtful = new DoubtfulPieces(options.unverified, { info, sha1, storage, now });
     this.added = options.added;
     this.publisher = new PublisherCheck(content, options.savedAs);
     this.files = new DownloadFiles(this, options);
@@ -287,7 +287,7 @@ export class Download implements DownloadStatus {
   async doubtAll(): Promise<void> {
     this.#disconnectForCheck();
     await this.#writesEnded.until(() => !this.isWriting);
-    await this.#storage.of(this.sha1).doubtAll();
+    await this.#storage.of(this.sha1).markAllUnverified();
     this.lost([...this.have]);
     this.doubtful.pieces.addAll();
   }

@@ -14,7 +14,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { REQUEST } from '../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../base/bitfield.ts';
-import { LOOK_MS } from '../store/ownership/sealed-files.ts';
+import { RECHECK_MS } from '../store/ownership/sealed-files.ts';
 import { MAX_CACHED_FILES } from '../store/reading/cached-files.ts';
 import { currentPath } from '../store/testing/part-path.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
@@ -38,8 +38,8 @@ const manyFiles = testContent(
 
 const pathOf = ({ folder, download }: Scene, name: string) => currentPath(join(folder, 'content', name), download.sha1);
 const hasNote = (at: Scene, name: string) => readFileSync(pathOf(at, name)).includes(NOTE);
-/** The peer looks at a file at most every LOOK_MS. The wait also gives a change a later time than the last write. */
-const nextLook = () => sleep(LOOK_MS + 1);
+/** The peer looks at a file at most every RECHECK_MS. The wait also gives a change a later time than the last write. */
+const nextLook = () => sleep(RECHECK_MS + 1);
 
 let sources = 0;
 /** Lets a new peer send these pieces. */

@@ -98,8 +98,8 @@ export async function changesOf(content: PeerContent, entry: Entry | undefined):
   await content.download?.settled();
   // Until an update is complete, the folder has the files of the earlier version.
   if (entry?.next === content.sha1) return { missing: [], edited: [] };
-  const { missing, longer, hasNews } = await survey(content);
-  if (hasNews && (missing.length === 0 || !content.download?.isShared)) await content.verify();
+  const { missing, longer, needsVerifying } = await survey(content);
+  if (needsVerifying && (missing.length === 0 || !content.download?.isShared)) await content.verify();
   // Hashes say nothing about bytes that were appended.
   const edited = content.state === 'seeding' ? new Set([...editsOf(content), ...longer]) : [];
   return { missing, edited: [...edited] };
@@ -186,12 +186,18 @@ async function hasLostTree(content: PeerContent): Promise<boolean> {
 }
 
 /** Returns the `FileSurvey` with paths. */
-async function survey({ download }: PeerContent): Promise<{ missing: string[]; longer: string[]; hasNews: boolean }> {
-  if (!download) return { missing: [], longer: [], hasNews: true };
+async function survey({
+  download,
+}: PeerContent): Promise<{ missing: string[]; longer: string[]; needsVerifying: boolean }> {
+  if (!download) return { missing: [], longer: [], needsVerifying: true };
   const { files } = download.info;
-  const { missing, longer, hasNews } = await download.files.survey();
+  const { missing, longer, needsVerifying } = await download.files.survey();
   const pathOf = (index: number) => files.textOf(index);
   // The user may have put an empty file back.
   const hasModifiedEmptyFile = download.userModified.some(({ index }) => files.lengthOf(index) === 0);
-  return { missing: missing.map(pathOf), longer: longer.map(pathOf), hasNews: hasNews || hasModifiedEmptyFile };
+  return {
+    missing: missing.map(pathOf),
+    longer: longer.map(pathOf),
+    needsVerifying: needsVerifying || hasModifiedEmptyFile,
+  };
 }

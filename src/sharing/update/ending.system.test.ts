@@ -256,7 +256,7 @@ for (const [what, options] of Object.entries({ update: UPDATE, 'plain download':
   });
 }
 
-test('a switch succeeds although the old version was being checked, and cannot save its last chunks', async (t) => {
+test('a switch succeeds although the old version was being checked, and cannot save its last pieces', async (t) => {
   const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher);
@@ -264,7 +264,7 @@ test('a switch succeeds although the old version was being checked, and cannot s
   const callingStore = watchStores(t);
   t.mock.method(StagedContent.prototype, 'finish', async function (...values) {
     const old = callingStore().of(sha1);
-    await old.doubtAll();
+    await old.markAllUnverified();
     await old.check(0);
     return await finish.apply(this, values);
   });
@@ -405,12 +405,12 @@ function problemsOf(t) {
   return problems;
 }
 
-/** Holds a step of a stage at its first look at the disk, until a promise resolves. Resolves when the step waits. */
+/** Holds a step of a stage at its first inspect the disk, until a promise resolves. Resolves when the step waits. */
 function hold(t, step, until) {
   const held = Promise.withResolvers();
   const run = Stage.prototype[step];
   const { requireUpdatable } = VersionedPath.prototype;
-  // Others look at the disk too, and `until` may depend on them.
+  // Others inspect the disk too, and `until` may depend on them.
   let isInStep = false;
   t.mock.method(Stage.prototype, step, function () {
     isInStep = true;

@@ -2,7 +2,7 @@
 // it damages the one that it opens (sqlite.org/howtocorrupt.html, section 1.4). So they are never separated.
 
 import { readSync } from 'node:fs';
-import { look, type RealTree, withOpen } from '../real-tree.ts';
+import { lstat, type RealTree, withOpen } from '../real-tree.ts';
 import { parentOf } from '../slashed-paths.ts';
 import { orNothing } from '../system-errors.ts';
 
@@ -53,7 +53,9 @@ export function hasChanges(fullPath: string): boolean {
 /** Returns the companions that a path has on the disk, whether or not a file is there itself. */
 export function presentCompanions(tree: RealTree, database: string): string[] {
   // A name may be too long to exist.
-  return companionsOf(database).filter((path) => orNothing(() => tree.look(path))?.isFile() && isCompanion(tree, path));
+  return companionsOf(database).filter(
+    (path) => orNothing(() => tree.lstat(path))?.isFile() && isCompanion(tree, path),
+  );
 }
 
 /** People end other names in `-journal` too. @param path has the name of a companion */
@@ -88,6 +90,6 @@ function beginsWith(header: Buffer, head: Buffer): boolean {
 /** Returns zeros for anything but a readable file. */
 function headerOf(fullPath: string): Buffer {
   const header = Buffer.alloc(READ_VERSION_AT + 1);
-  orNothing(() => look(fullPath)?.isFile() && withOpen(fullPath, (fd) => readSync(fd, header)));
+  orNothing(() => lstat(fullPath)?.isFile() && withOpen(fullPath, (fd) => readSync(fd, header)));
   return header;
 }

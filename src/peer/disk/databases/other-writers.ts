@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { look } from '../real-tree.ts';
+import { lstat } from '../real-tree.ts';
 import { orNothing } from '../system-errors.ts';
 
 const GROUP_WRITES = 0o020n;
@@ -11,7 +11,7 @@ const TOOL_TIMEOUT_MS = 20_000;
 
 /** Returns whether other users may write to a file, apart from root. In doubt it returns true. */
 export function mayOthersWrite(path: string): boolean {
-  const stats = look(path);
+  const stats = lstat(path);
   const user = process.geteuid?.();
   if (!stats || user === 0) return false;
   if (Number(stats.uid) !== user || (stats.mode & ALL_WRITE) !== 0n) return true;

@@ -8,7 +8,7 @@ import { PEER_FORMAT } from '../database-format.ts';
 import { TABLE_STEPS } from './table-steps.ts';
 
 const SQLITE_BUSY = 5;
-const LOOK_MS = 100;
+const RECHECK_MS = 100;
 
 /** Returns false for a missing or damaged file too, because opening it deals with that. */
 export function hasOldTables(path: string): boolean {
@@ -33,12 +33,12 @@ export function hasOldTables(path: string): boolean {
  * @throws {StorageError} IN_USE
  */
 export async function requireSafeToMigrate(path: string, sleep: (ms: number) => Promise<unknown>): Promise<void> {
-  for (let waitedMs = 0; hasOldTables(path) && isOpenElsewhere(path); waitedMs += LOOK_MS) {
+  for (let waitedMs = 0; hasOldTables(path) && isOpenElsewhere(path); waitedMs += RECHECK_MS) {
     if (waitedMs >= BUSY_MS) {
       const problem = `a command of an older release still uses ${path}`;
       throw new StorageError('IN_USE', path, `${problem}; end that command, then try again`);
     }
-    await sleep(LOOK_MS);
+    await sleep(RECHECK_MS);
   }
 }
 

@@ -51,11 +51,11 @@ function setting(t: TestContext) {
 describe('Files that changed while they were shared', () => {
   it('are hashed again, first the pieces that uploads wait for, while unchanged files are still sent', async (t) => {
     const { files, touch, checked, pass, verified, failures } = setting(t);
-    assert.equal(await files.look(0, PIECE), false);
+    assert.equal(await files.inspect(0, PIECE), false);
     touch(0);
     // Several peers notice at the same time.
-    const looks = await Promise.all([files.look(0, PIECE), files.look(PIECE, PIECE)]);
-    assert.deepEqual(looks, [true, false]);
+    const inspections = await Promise.all([files.inspect(0, PIECE), files.inspect(PIECE, PIECE)]);
+    assert.deepEqual(inspections, [true, false]);
     assert.ok(files.isUnproven(3 * PIECE, 1));
     assert.ok(!files.isUnproven(4 * PIECE, 4 * PIECE), 'the other file');
     let isSent = false;
@@ -73,10 +73,10 @@ describe('Files that changed while they were shared', () => {
 
   it('are given up early if another version can follow, but not for a touch of each file', async (t) => {
     const { files, touch, pass, failures } = setting(t);
-    files.isImpatient = () => true;
+    files.givesUpEarly = () => true;
     const change = async (index: number) => {
       touch(index);
-      await files.look(4 * index * PIECE, PIECE);
+      await files.inspect(4 * index * PIECE, PIECE);
       await pass(LONGEST_PAUSE * 8 * CHECK_MS);
     };
     for (let round = 0; round < FREE_CHANGES; round++) for (const index of [0, 1]) await change(index);
@@ -89,7 +89,7 @@ describe('Files that changed while they were shared', () => {
     const { files, touch, wrong, pass, failures } = setting(t);
     wrong.add(2);
     touch(0);
-    await files.look(0, PIECE);
+    await files.inspect(0, PIECE);
     const waiting = assert.rejects(files.prove(2 * PIECE, 1), /a was changed by another program; put it back/);
     await pass(REST_MS + 5 * CHECK_MS);
     await waiting;
@@ -99,7 +99,7 @@ describe('Files that changed while they were shared', () => {
   it('are given up if they are deleted', async (t) => {
     const { files, disk, pass, failures } = setting(t);
     disk[1] = 0;
-    await files.look(4 * PIECE, 1);
+    await files.inspect(4 * PIECE, 1);
     const waiting = assert.rejects(files.prove(4 * PIECE, 1), /b no longer exists/);
     await pass(REST_MS + 5 * CHECK_MS);
     await waiting;
@@ -110,7 +110,7 @@ describe('Files that changed while they were shared', () => {
     const { files, touch, wrong, checked, pass, failures, verified } = setting(t);
     wrong.add(2);
     touch(0);
-    await files.look(0, PIECE);
+    await files.inspect(0, PIECE);
     for (let written = 0; written < 20; written++) {
       await pass(REST_MS / 2);
       touch(0);
@@ -121,7 +121,7 @@ describe('Files that changed while they were shared', () => {
     assert.deepEqual([verified(), files.isUnproven(0, 4 * PIECE), failures], [1, false, []]);
     wrong.add(2);
     touch(0);
-    await files.look(0, PIECE);
+    await files.inspect(0, PIECE);
     for (let ms = 0; ms <= LONGEST_RESTORE_MS + REST_MS; ms += REST_MS / 2) {
       await pass(REST_MS / 2);
       touch(0);
@@ -136,7 +136,7 @@ describe('Files that changed while they were shared', () => {
     let isReading = false;
     const read = async () => {
       isReading = true;
-      await files.look(0, PIECE);
+      await files.inspect(0, PIECE);
       await files.prove(0, 4 * PIECE);
       sent++;
       isReading = false;

@@ -47,7 +47,7 @@ export interface ChangedFilesOptions {
  */
 export class ChangedFiles {
   /** Returns whether to give the files up as soon as they are wrong or keep changing, because another version follows. */
-  isImpatient = (): boolean => false;
+  givesUpEarly = (): boolean => false;
   readonly #options: ChangedFilesOptions;
   readonly #unproven: Bitfield;
   /** States at the last check for changes, by file index; undefined if there was no file. */
@@ -55,13 +55,13 @@ export class ChangedFiles {
   readonly #scope: Scope;
   /** Hash checks, and the pauses after them. */
   readonly #checkQueue = new Queue();
-  /** Looks for changes. They run one at a time, so that several readers count one change only once. */
-  readonly #lookQueue = new Queue();
-  /** How often each file was found changed, while `isImpatient`. */
+  /** Inspections of files. They run one at a time, so that several readers count one change only once. */
+  readonly #inspectionQueue = new Queue();
+  /** How often each file was found changed, while `givesUpEarly`. */
   readonly #changesOf = new Map<number, number>();
   #isProvingAll = false;
   /** Number of checks that found changes. */
-  #looks = 0;
+  #inspections = 0;
   /** Number of changes since the last quiet period of QUIET_MS. */
   #changes = 0;
   #changedMs = Number.NEGATIVE_INFINITY;
@@ -106,11 +106,11 @@ export class ChangedFiles {
    * Checks for changes after these bytes could not be read.
    * @returns whether their files changed since the last check
    */
-  look(offset: number, length: number): Promise<boolean> {
-    return this.#lookQueue.run(() => this.#look(offset, length));
+  inspect(offset: number, length: number): Promise<boolean> {
+    return this.#inspectionQueue.run(() => this.#inspect(offset, length));
   }
 
-  async #look(offset: number, length: number): Promise<boolean> {
+  async #inspect(offset: number, length: number): Promise<boolean> {
     const { layout } = this.#options;
     const indexes = fileSpans(layout.files, offset, offset + length).map(({ file }) => file);
     const changed = await this.#options.changed(indexes);
@@ -130,8 +130,8 @@ export class ChangedFiles {
     this.#scope.logger.debug(
       `${changed.size} files of ${layout.name} have changed, and are hashed before they are sent`,
     );
-    this.#looks++;
-    this.#failure = this.isImpatient() ? this.#countChanges(changed) : undefined;
+    this.#inspections++;
+    this.#failure = this.givesUpEarly() ? this.#countChanges(changed) : undefined;
     // A file that is being restored changes constantly until it is complete. Do not count that.
     if (!this.#isAwaitingRest) {
       this.#changes = now() - this.#changedMs < QUIET_MS ? this.#changes + 1 : 1;
@@ -182,7 +182,7 @@ export class ChangedFiles {
       const ms = (await checked) * this.#pause;
       if (ms > 0) await this.#scope.sleep(ms);
     };
-    // It fails only with the check, which the caller hears of, or when the scope closes.
+    // It fails only with the check, which the caller learns of, or when the scope closes.
     this.#checkQueue.run(pause).catch(() => {});
     await checked;
   }
@@ -196,15 +196,15 @@ export class ChangedFiles {
   async #check(pieces: readonly number[]): Promise<number> {
     const { has, check } = this.#options;
     const { now } = this.#scope.clock;
-    const looks = this.#looks;
+    const inspections = this.#inspections;
     const startedMs = now();
     const areRight = await Promise.all(pieces.map((piece) => !has(piece) || check(piece)));
     const spentMs = now() - startedMs;
     // The files changed meanwhile, so the hashed bytes may be from before or after the change.
-    if (looks !== this.#looks) return spentMs;
+    if (inspections !== this.#inspections) return spentMs;
     for (const [i, piece] of pieces.entries()) if (areRight[i]) this.#unproven.remove(piece);
     const wrong = pieces.find((_, i) => !areRight[i]);
-    if (wrong === undefined || (!this.isImpatient() && (await this.#comesToRest(wrong)))) return spentMs;
+    if (wrong === undefined || (!this.givesUpEarly() && (await this.#comesToRest(wrong)))) return spentMs;
     this.#failure = this.#errorOf(wrong);
     throw this.#failure;
   }
@@ -217,14 +217,14 @@ export class ChangedFiles {
     const { layout } = this.#options;
     const { now } = this.#scope.clock;
     const giveUpMs = now() + LONGEST_RESTORE_MS;
-    const firstLooks = this.#looks;
+    const firstInspections = this.#inspections;
     this.#isAwaitingRest = true;
     try {
       while (now() < giveUpMs) {
-        const looks = this.#looks;
+        const inspections = this.#inspections;
         await this.#scope.sleep(REST_MS);
-        await this.look(piece * layout.pieceLength, pieceBytes(layout, piece));
-        if (looks === this.#looks) return looks !== firstLooks;
+        await this.inspect(piece * layout.pieceLength, pieceBytes(layout, piece));
+        if (inspections === this.#inspections) return inspections !== firstInspections;
       }
       return false;
     } finally {

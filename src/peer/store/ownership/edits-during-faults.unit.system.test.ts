@@ -6,7 +6,7 @@ import { PeerDatabase } from '../database.ts';
 import { KillableDownload, PIECE } from '../testing/test-download.ts';
 import { writePiece } from '../testing/write-pieces.ts';
 
-/** Chunk 1 lies in both files. */
+/** Piece 1 lies in both files. */
 const FILES = [
   { path: ['a'], length: PIECE + 100 },
   { path: ['b'], length: 2 * PIECE },
@@ -50,12 +50,12 @@ describe('An edit of a file whose deleted neighbour is being downloaded again', 
       download.restart();
       claim(download);
     },
-    'an upload hashes the other chunks': ({ store, folder }) => {
+    'an upload hashes the other pieces': ({ store, folder }) => {
       store.verified(new Map([[1, new DiskFiles({ folder }).stat(['content', 'b'])]]));
     },
   };
   for (const [what, happen] of Object.entries(MEANWHILE)) {
-    it(`stays until the user gives it up, if ${what} before their common chunk arrives`, (t) => {
+    it(`stays until the user gives it up, if ${what} before their common piece arrives`, (t) => {
       const download = repairing(t);
       const assertKept = edit(download);
       happen(download);
@@ -114,7 +114,7 @@ describe('An edit that a check finds while the database fails', () => {
   }
 });
 
-describe('A part with bytes of a chunk that has no row', () => {
+describe('A part with bytes of a piece that has no row', () => {
   function begun(t) {
     const download = new KillableDownload(t, FILES);
     writePiece(download.store, 3, download.content.piece(3));
@@ -132,7 +132,7 @@ describe('A part with bytes of a chunk that has no row', () => {
     download.assertComplete();
   });
 
-  it('keeps an edit, however often the peer restarts before the chunk arrives', (t) => {
+  it('keeps an edit, however often the peer restarts before the piece arrives', (t) => {
     const download = begun(t);
     const assertKept = edit(download);
     download.restart();

@@ -3,20 +3,20 @@ import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { FileLayer } from '../../disk/file-layer.ts';
-import type { ChunkRows, DoubtedChunks } from '../piece-rows.ts';
 import type { KnownFiles } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
-import type { FileNews } from '../storage-messages.ts';
+import type { PieceRows, UnverifiedPieces } from '../piece-rows.ts';
+import type { FileChanges } from '../storage-messages.ts';
 import type { OwnFiles } from './own-files.ts';
 import type { FileStates } from './sealed-files.ts';
 import type { VerifiedFiles } from './verified-files.ts';
 
-/** What all parts of a `ChunkStore` know about the files of its content. */
+/** What all parts of a `PieceStore` know about the files of its content. */
 export interface StoreFiles {
   readonly info: ContentInfo;
   readonly files: FileLayer;
   readonly names: PartNames;
-  readonly rows: ChunkRows;
+  readonly rows: PieceRows;
   readonly own: OwnFiles;
   readonly verified: VerifiedFiles;
 }
@@ -31,11 +31,11 @@ export class FileEdits {
   readonly #edited = new LazySet<number>();
   /** Files of `#edited` that changed while the store was open, and since the last re-check. */
   readonly #editedMeanwhile = new LazySet<number>();
-  /** Files of `#edited` in which a verified chunk has become wrong. */
+  /** Files of `#edited` in which a verified piece has become wrong. */
   readonly #spoiled = new LazySet<number>();
-  /** Files that may have bytes of the user where their chunks are missing. Only the arriving chunk can tell. */
+  /** Files that may have bytes of the user where their pieces are missing. Only the arriving piece can tell. */
   readonly #guarded = new LazySet<number>();
-  /** Files that a write found changed, until `takeNews`. */
+  /** Files that a write found changed, until `takeChanges`. */
   readonly #unreported = new LazySet<number>();
 
   constructor(options: StoreFiles) {
@@ -60,7 +60,7 @@ export class FileEdits {
     return this.#guarded.has(index);
   }
 
-  /** Returns whether another program has made a verified chunk of a file wrong. */
+  /** Returns whether another program has made a verified piece of a file wrong. */
   isSpoiled(index: number): boolean {
     return this.#spoiled.has(index);
   }
@@ -81,9 +81,9 @@ export class FileEdits {
 
   /**
    * Compares the recorded states of files, which must be the current ones, with those that the last run saved.
-   * @param isAsked true if the user has asked for the files, so that their correct chunks are of use
+   * @param isAsked true if the user has asked for the files, so that their correct pieces are of use
    */
-  compare(indexes: Iterable<number>, { isClean, stampOf }: KnownFiles, isAsked: boolean): DoubtedChunks {
+  compare(indexes: Iterable<number>, { isClean, stampOf }: KnownFiles, isAsked: boolean): UnverifiedPieces {
     const { info, names, rows, own, verified } = this.#store;
     const { isFinished } = verified;
     const torn = new Bitfield(info.pieceCount);
@@ -116,7 +116,7 @@ export class FileEdits {
       // Hashing it again at each start would show nothing new.
       if (state && verified.wasTaken(index) && isAsVerified && !isAsked) continue;
       const isOther = state && !isComplete && !own.isMade(index);
-      // After a kill, such a file may also have chunks of ours without rows. They must not count as the user's data.
+      // After a kill, such a file may also have pieces of ours without rows. They must not count as the user's data.
       const isStrange = isOther || (state && !isComplete && (state.bytes !== length || wasEdited));
       for (const piece of pieces) {
         if (state?.bytes !== length) torn.add(piece);
@@ -128,9 +128,9 @@ export class FileEdits {
     return { torn, changed, absent, strange };
   }
 
-  /** Changes a file, and records its new state. If another program has changed it before, its chunks become suspect. */
+  /** Changes a file, and records its new state. If another program has changed it before, its pieces become suspect. */
   change<Result>(index: number, act: (wasChanged: boolean) => Result): Result {
-    const wasChanged = this.lookAt(index);
+    const wasChanged = this.inspect(index);
     try {
       return act(wasChanged);
     } finally {
@@ -138,8 +138,8 @@ export class FileEdits {
     }
   }
 
-  /** Returns whether another program changed a file since its state was noted. Its chunks then become suspect. */
-  lookAt(index: number): boolean {
+  /** Returns whether another program changed a file since its state was noted. Its pieces then become suspect. */
+  inspect(index: number): boolean {
     if (!this.#store.verified.wasChanged(index)) return false;
     this.#suspect(index);
     this.#unreported.add(index);
@@ -148,19 +148,19 @@ export class FileEdits {
     return true;
   }
 
-  /** Like `lookAt`, and records the new state of a changed file. */
+  /** Like `inspect`, and records the new state of a changed file. */
   refresh(index: number): void {
-    if (this.lookAt(index)) this.#store.verified.note(index);
+    if (this.inspect(index)) this.#store.verified.note(index);
   }
 
   /**
    * Call this before asking whose a file is. If its identity is only a number, a replacement shows in its state alone.
    */
-  lookAtNumbered(index: number): void {
+  inspectNumbered(index: number): void {
     if (this.#store.own.hasNumber(index)) this.refresh(index);
   }
 
-  /** Makes the chunks of changed files suspect, for a caller that will have them hashed. @returns these files */
+  /** Makes the pieces of changed files suspect, for a caller that will have them hashed. @returns these files */
   suspectChanged(indexes: readonly number[]): number[] {
     const { own, verified } = this.#store;
     const changed = indexes.filter((index) => verified.wasChanged(index));
@@ -169,7 +169,7 @@ export class FileEdits {
     return changed;
   }
 
-  /** Takes note of all changed files, for a caller that will have all chunks hashed. */
+  /** Takes note of all changed files, for a caller that will have all pieces hashed. */
   beginRecheck(): void {
     const { own, verified } = this.#store;
     this.#editedMeanwhile.clear();
@@ -181,7 +181,7 @@ export class FileEdits {
   accept(states: FileStates): void {
     const { info, names, rows, own, verified } = this.#store;
     for (const [index, state] of states) {
-      // A chunk that was lost with a user-modified neighbour has not been hashed.
+      // A piece that was lost with a user-modified neighbour has not been hashed.
       const mayBeInUse = verified.isFinished || !names.isPart(index);
       if (mayBeInUse && piecesOf(info, index).some((piece) => !rows.have.has(piece))) continue;
       // The hashes say nothing about bytes that were appended. A state may also be from before the store renamed the
@@ -192,8 +192,8 @@ export class FileEdits {
     }
   }
 
-  /** A chunk of these files has a row, and is wrong now. Call this before the row is deleted. */
-  lostChunk(indexes: readonly number[]): void {
+  /** A piece of these files has a row, and is wrong now. Call this before the row is deleted. */
+  lostPiece(indexes: readonly number[]): void {
     const { names, rows, own, verified } = this.#store;
     // Hashing may take hours. An edit in that time must not pass for damage, which is repaired without asking.
     for (const index of indexes) this.refresh(index);
@@ -209,14 +209,14 @@ export class FileEdits {
   }
 
   /**
-   * A file turned out to be ours, edited or not. If some of its chunks are suspect, that is decided once they are
+   * A file turned out to be ours, edited or not. If some of its pieces are suspect, that is decided once they are
    * hashed.
    */
   judged(index: number): void {
     if (!this.#store.rows.hasSuspects) this.#store.verified.setEdited(index, false);
   }
 
-  /** The missing chunks of a file will be written. */
+  /** The missing pieces of a file will be written. */
   overrule(index: number): void {
     this.#spoiled.delete(index);
     this.#editedMeanwhile.delete(index);
@@ -225,7 +225,7 @@ export class FileEdits {
     else this.judged(index);
   }
 
-  /** Ends the time in which the files belong to the user, because chunks are about to be written. */
+  /** Ends the time in which the files belong to the user, because pieces are about to be written. */
   unfinish(): void {
     const { rows, verified } = this.#store;
     if (!verified.isFinished) return;
@@ -246,7 +246,7 @@ export class FileEdits {
   }
 
   /** Returns what threads that read the files must learn since the last call. */
-  takeNews(): FileNews {
+  takeChanges(): FileChanges {
     const edited = [...this.#unreported];
     this.#unreported.clear();
     return { states: this.#store.verified.takeNew(edited), edited };
@@ -271,7 +271,7 @@ export class FileEdits {
     if (this.#wasComplete(index)) this.#store.verified.protect(index);
   }
 
-  /** Returns whether a file has had all its chunks under its final name. Ask before an edit costs it any rows. */
+  /** Returns whether a file has had all its pieces under its final name. Ask before an edit costs it any rows. */
   #wasComplete(index: number): boolean {
     const { info, names, rows, verified } = this.#store;
     if (names.isPart(index)) return false;

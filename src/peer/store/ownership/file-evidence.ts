@@ -17,7 +17,7 @@ export class FileEvidence {
   readonly #info: ContentLayout;
   readonly #files: FileLayer;
   readonly #names: PartNames;
-  /** Chunks that were verified. */
+  /** Pieces that were verified. */
   readonly #have: Bitfield;
 
   constructor(info: ContentLayout, files: FileLayer, names: PartNames, have: Bitfield) {
@@ -27,7 +27,7 @@ export class FileEvidence {
     this.#have = have;
   }
 
-  hasChunk(index: number): boolean {
+  hasPiece(index: number): boolean {
     return piecesOf(this.#info, index).some((piece) => this.#have.has(piece));
   }
 
@@ -46,7 +46,7 @@ export class FileEvidence {
 
   /**
    * Returns whether a file is another version of the torrent's file: a wrong part of it has no gap.
-   * @param isEdited false if a chunk that the file shares with others may be wrong because of them; `requireGap` compares it later
+   * @param isEdited false if a piece that the file shares with others may be wrong because of them; `requireGap` compares it later
    */
   hasOtherData(index: number, isEdited: boolean): boolean {
     const length = this.#files.length(this.#names.path(index)) ?? 0;
@@ -61,7 +61,7 @@ export class FileEvidence {
 
   /**
    * Finds the parts of a file that are neither verified nor empty. The file must have its full length.
-   * @returns for each of them, whether it is a whole chunk. If not, its bytes may be right, and those of another file wrong
+   * @returns for each of them, whether it is a whole piece. If not, its bytes may be right, and those of another file wrong
    */
   *unknownParts(index: number): Generator<boolean> {
     const [bytes, zeros] = [Buffer.allocUnsafe(SCAN_BYTES), Buffer.alloc(SCAN_BYTES)];
@@ -91,7 +91,7 @@ export class FileEvidence {
     return false;
   }
 
-  /** Returns the part of a file that belongs to a chunk. */
+  /** Returns the part of a file that belongs to a piece. */
   #part(index: number, piece: number): ByteRange {
     const offset = this.#info.files.offsetOf(index);
     const length = this.#info.files.lengthOf(index);

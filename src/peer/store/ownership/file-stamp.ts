@@ -1,4 +1,4 @@
-// `FileStamp.changed`: the times of a file when this peer last looked at it, after a mark if another program had
+// `FileStamp.changed`: the times of a file when this peer last inspected it, after a mark if another program had
 // changed it by then.
 
 /** The file of an unfinished download was changed. The mark stays until the store has decided whose the file is. */

@@ -28,7 +28,7 @@ export class FinalNames {
     if (isLeftOver) files.remove(names.partPath(index));
     // An abandoned download must not hide the file that the user shares.
     const isIgnored = part && own.isShared && this.#stateAtName(index) && !this.isGivenUp(index);
-    // The replacement of a file that the user has given up may have no chunk yet.
+    // The replacement of a file that the user has given up may have no piece yet.
     names.setPart(index, part ? !isLeftOver && !isIgnored : this.isGivenUp(index));
     if (part && names.isPart(index) && !part.isOfStranger) own.foundPart(index);
     if (info.files.lengthOf(index) > 0) verified.note(index);
@@ -94,7 +94,7 @@ export class FinalNames {
     }
   }
 
-  /** Renames a part. The caller must have looked for edits, and must save the new state. @throws {FileError} FILE_EXISTS */
+  /** Renames a part. The caller must have checked for edits, and must save the new state. @throws {FileError} FILE_EXISTS */
   take(index: number): void {
     const { info, files, names, own, verified } = this.#store;
     // Renaming one name of a file to another does nothing.

@@ -43,7 +43,7 @@ class NumberedFiles extends DiskFiles {
   }
 }
 
-/** Chunk 0 has the hidden file and a part of `a`, chunk 5 the end of `a`, all of `small` and a part of `b`. */
+/** Piece 0 has the hidden file and a part of `a`, piece 5 the end of `a`, all of `small` and a part of `b`. */
 const FILES: SourceFile[] = [
   { path: ['.hidden'], length: 100 },
   { path: ['a'], length: 5 * PIECE },

@@ -45,7 +45,7 @@ export class OwnFiles {
   readonly #evidence: FileEvidence;
   readonly #isEdited: (index: number) => boolean;
   #records: MadeRecords | undefined;
-  /** Indexes of files with a number as identity that changed after their chunks were hashed, so that these prove nothing. */
+  /** Indexes of files with a number as identity that changed after their pieces were hashed, so that these prove nothing. */
   readonly #stale = new LazySet<number>();
   /** True once a file was found to have a time of birth. */
   #hasBirthTimes = false;
@@ -59,7 +59,7 @@ export class OwnFiles {
   mayCreate: boolean;
 
   /**
-   * @param have chunks that were verified
+   * @param have pieces that were verified
    * @param isEdited returns whether a file is known to have been changed by another program, not only by a run that was killed
    */
   constructor(
@@ -88,7 +88,7 @@ export class OwnFiles {
     return records;
   }
 
-  /** Returns whether the content is a folder that does not exist, so that no file needs a look. @throws {FileError} */
+  /** Returns whether the content is a folder that does not exist, so that no file needs a stat. @throws {FileError} */
   isAbsent(): boolean {
     return this.#info.isFolder && this.#identify(TOP_FOLDER) === undefined;
   }
@@ -125,7 +125,7 @@ export class OwnFiles {
   }
 
   /**
-   * Looks at a file when its content is opened. Its number may have changed since the last run, so its times count instead.
+   * Inspects a file when its content is opened. Its number may have changed since the last run, so its times count instead.
    * @param isUntouched whether they are the ones that were last recorded
    */
   recognize(index: number, isUntouched: boolean): void {
@@ -147,7 +147,7 @@ export class OwnFiles {
     this.#note(index, there ? filledAs(there.identity, record, record.isUnproven) : { ...record, isUnproven: true });
   }
 
-  /** Takes note that all chunks of the changed files will be hashed again before they count. */
+  /** Takes note that all pieces of the changed files will be hashed again before they count. */
   hashedAgain(): void {
     this.#stale.clear();
   }
@@ -195,7 +195,7 @@ export class OwnFiles {
 
   /**
    * Checks a path right before it is written to. Deletes a part that the user allowed to be replaced.
-   * @param overwrite the user allows replacing the existing part. Only its wrong chunks will be replaced
+   * @param overwrite the user allows replacing the existing part. Only its wrong pieces will be replaced
    * @returns the existing file that may be written to; undefined if there is none
    * @throws {FileError} FILE_EXISTS if the file must not be changed
    */
@@ -218,7 +218,7 @@ export class OwnFiles {
 
   /**
    * Checks that writing to a file that may not be ours only fills gaps: each byte there is zero or stays the same. `survey` can
-   * miss an edit, for example in a chunk that also needs bytes of a missing file.
+   * miss an edit, for example in a piece that also needs bytes of a missing file.
    * @param isWanted as for `survey`
    * @param isGuarded see `FileEdits.isGuarded`. If such a file fails the check, it is the user's from then on
    * @throws {FileError} FILE_EXISTS or FOLDER_EXISTS
@@ -233,7 +233,7 @@ export class OwnFiles {
     throw this.otherDataError(index, isWanted);
   }
 
-  /** Returns the error for a file of the user that differs from an arriving chunk. */
+  /** Returns the error for a file of the user that differs from an arriving piece. */
   otherDataError(index: number, isWanted: boolean): FileError {
     return isWanted ? this.#exists(index, OTHER_DATA) : this.#notChosen(index);
   }
@@ -273,7 +273,7 @@ export class OwnFiles {
     }
   }
 
-  /** Returns whether a file has bytes where its chunks are missing, so that completing it would replace them. */
+  /** Returns whether a file has bytes where its pieces are missing, so that completing it would replace them. */
   hasForeignData(index: number): boolean {
     return this.#evidence.hasOtherData(index, true);
   }
@@ -394,7 +394,7 @@ export class OwnFiles {
     return !!record && !!there && isRecordedFile(record, there.identity, this.#info.files.lengthOf(index) === 0);
   }
 
-  /** Returns whether a file is this peer's (`ownerOf`). @param isEdited by default, the caller looks for edits itself */
+  /** Returns whether a file is this peer's (`ownerOf`). @param isEdited by default, the caller checks for edits itself */
   isCreated(index: number, isEdited = (_: number) => false): boolean {
     const there = this.isFound(index) ? undefined : this.#identify(index);
     if (!there) return false;
@@ -452,7 +452,7 @@ export class OwnFiles {
 
   /** Detects edits by the file's length, which most edits of a short text change. */
   #isAsMade(index: number, bytes: number): boolean {
-    return this.#hasNewLength(index, bytes) || this.#evidence.hasChunk(index);
+    return this.#hasNewLength(index, bytes) || this.#evidence.hasPiece(index);
   }
 
   /** After a crash or with a full disk, a new file may be empty. */
@@ -476,8 +476,8 @@ export class OwnFiles {
     // This peer created a file here, so less proof is needed: the file must look as this peer may have left it.
     const wholeUnknown = (limit: number) =>
       this.#evidence.unknownParts(index).filter(Boolean).take(limit).toArray().length;
-    if (this.#isEdited(index)) return bytes === length && this.#evidence.hasChunk(index) && wholeUnknown(1) === 0;
-    // A run that was killed may have written none of its chunks, and a part of one.
+    if (this.#isEdited(index)) return bytes === length && this.#evidence.hasPiece(index) && wholeUnknown(1) === 0;
+    // A run that was killed may have written none of its pieces, and a part of one.
     return bytes === 0 || this.#isCutOff(index, bytes) || (bytes === length && wholeUnknown(2) <= 1);
   }
 

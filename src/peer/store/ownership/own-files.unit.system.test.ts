@@ -50,7 +50,7 @@ describe("A user's file", () => {
     download.write('content/a', mine);
     download.write('content/b', download.content.file(1));
     download.restart();
-    assert.ok(download.store.have.has(2), 'the last chunk is right');
+    assert.ok(download.store.have.has(2), 'the last piece is right');
     assert.throws(() => download.store.claim(), inTheWay('content/a'));
     // The author of this torrent chose a piece length of one byte.
     const tiny = new KillableDownload(t, single(200), 1);
@@ -63,7 +63,7 @@ describe("A user's file", () => {
   it('is not mistaken for one because of a hole in the same place, as in disk images', (t) => {
     const download = new KillableDownload(t, single(4 * PIECE));
     const { content } = download;
-    // The chunk is correct, but consists of one repeated byte.
+    // The piece is correct, but consists of one repeated byte.
     content.piece(1).fill(0);
     content.info.pieceHashes.set(hash('sha1', content.piece(1), 'buffer'), 20);
     const mine = Buffer.alloc(4 * PIECE, 'x').fill(0, PIECE, 2 * PIECE);
@@ -99,13 +99,13 @@ describe("A user's file", () => {
     assert.deepEqual([...download.store.have], [0, 1]);
     assert.throws(() => download.store.claim(), inTheWay('content'));
     assert.ok(readFileSync(path).equals(mine));
-    // If the user allows replacing it, the correct chunks need not be downloaded again.
+    // If the user allows replacing it, the correct pieces need not be downloaded again.
     assert.deepEqual([download.store.claim(true), [...download.store.have]], [[], [0, 1]]);
     download.putAll();
     download.assertComplete();
   });
 
-  it('is not changed where the user edited it, even if a missing file hides the edit until its chunk arrives', (t) => {
+  it('is not changed where the user edited it, even if a missing file hides the edit until its piece arrives', (t) => {
     for (const isWanted of [true, false]) {
       const download = new KillableDownload(t, [
         { path: ['a'], length: PIECE + 10 },
@@ -136,7 +136,7 @@ describe("A user's file", () => {
       { path: ['a'], length: 2 * PIECE + 10 },
       { path: ['b'], length: PIECE },
     ]);
-    // The other program has reserved the space, and has half of the second chunk. Nobody has the next file.
+    // The other program has reserved the space, and has half of the second piece. Nobody has the next file.
     const partial = Buffer.from(download.content.file(0)).fill(0, PIECE + PIECE / 2, 2 * PIECE);
     download.write('content/a', partial);
     download.restart();
@@ -161,7 +161,7 @@ describe("A user's file", () => {
     linkSync(path, other);
     download.restart();
     assert.throws(() => download.store.claim(), /hard link/);
-    // Its correct chunks are copied to the file that will replace it.
+    // Its correct pieces are copied to the file that will replace it.
     assert.deepEqual(download.store.claim(true), []);
     download.recheck();
     assert.deepEqual([download.store.claim(), [...download.store.have]], [[], [0, 1]]);
@@ -183,7 +183,7 @@ describe("A user's file", () => {
     download.assertComplete();
   });
 
-  it('is not replaced if the user did not choose it, although a chosen file shares a chunk with it', (t) => {
+  it('is not replaced if the user did not choose it, although a chosen file shares a piece with it', (t) => {
     const download = new KillableDownload(t, [
       { path: ['chosen'], length: PIECE + 10 },
       { path: ['other'], length: PIECE },
@@ -231,7 +231,7 @@ describe("A user's file", () => {
     const edited = Buffer.from(download.content.bytes);
     edited.write('EDITED', PIECE);
     writeFileSync(path, edited);
-    download.store.doubtAll();
+    download.store.markAllUnverified();
     for (const piece of [0, 2, 3]) download.store.checked(piece, true);
     download.store.checked(1, false);
     download.store.claim();
@@ -241,7 +241,7 @@ describe("A user's file", () => {
 });
 
 describe('A file that this peer created', () => {
-  it('is completed after the process was killed, even if no chunk of it is correct yet', (t) => {
+  it('is completed after the process was killed, even if no piece of it is correct yet', (t) => {
     const download = new KillableDownload(t, [
       { path: ['a'], length: 100 },
       { path: ['b'], length: 2 * PIECE },
@@ -282,7 +282,7 @@ describe('A file that this peer created', () => {
     }
   });
 
-  it('is left to the user if it is changed while its chunks wait to be hashed', (t) => {
+  it('is left to the user if it is changed while its pieces wait to be hashed', (t) => {
     const changes = {
       edited: (download, bytes) => download.write('content/b', bytes),
       replaced: (download, bytes) => download.replace('content/b', bytes),
@@ -350,7 +350,7 @@ describe('A file that this peer created', () => {
     download.putAll();
     const mine = Buffer.alloc(100, 'x');
     download.replace('content/a', mine);
-    download.store.doubtAll();
+    download.store.markAllUnverified();
     download.restart();
     assert.throws(() => download.store.claim(), inTheWay('content/a'));
     assert.ok(readFileSync(join(download.folder, 'content/a')).equals(mine));
@@ -445,7 +445,7 @@ describe('Deleting a content with its files', () => {
       } else {
         edit();
         assert.deepEqual(download.store.deletable(), []);
-        for (const piece of download.store.doubtChanged()) download.store.checked(piece, false);
+        for (const piece of download.store.markChanged()) download.store.checked(piece, false);
       }
       assert.deepEqual(download.store.deletable(), []);
     }

@@ -5,7 +5,7 @@ import type { FileEdits, StoreFiles } from './file-edits.ts';
 
 /**
  * Files that must not be written to, and may have the right bytes already. Hashing cannot tell, because they share
- * chunks with files that are missing or wrong. So they are compared with these chunks as those arrive.
+ * pieces with files that are missing or wrong. So they are compared with these pieces as those arrive.
  *
  * Methods take a file's index in the torrent, and throw `FileError`.
  */
@@ -13,7 +13,7 @@ export class PossibleCopies {
   readonly #store: StoreFiles;
   readonly #edits: FileEdits;
   readonly #indexes = new LazySet<number>();
-  /** The states in which files failed a comparison. Without them, each retry would download the chunk again. */
+  /** The states in which files failed a comparison. Without them, each retry would download the piece again. */
   readonly #different = new LazyMap<number, FileState | undefined>();
 
   constructor(store: StoreFiles, edits: FileEdits) {
@@ -40,7 +40,7 @@ export class PossibleCopies {
     return true;
   }
 
-  /** Takes note that a file has other bytes than a verified chunk. */
+  /** Takes note that a file has other bytes than a verified piece. */
   differs(index: number): void {
     this.#different.set(index, this.#store.verified.stateOf(index));
   }
@@ -59,7 +59,7 @@ export class PossibleCopies {
     return piecesOf(info, index).every((piece) => rows.have.has(piece) || this.#isShared(piece, index, mayBeCause));
   }
 
-  /** Returns whether a chunk of a file reaches into another one, which may be the reason why it is missing. */
+  /** Returns whether a piece of a file reaches into another one, which may be the reason why it is missing. */
   #isShared(piece: number, index: number, mayBeCause: (other: number) => boolean): boolean {
     const { info } = this.#store;
     const start = piece * info.pieceLength;

@@ -6,7 +6,7 @@ import { Bitfield } from '../../base/bitfield.ts';
 import { KillableDownload, PIECE } from '../testing/test-download.ts';
 import { writePiece } from '../testing/write-pieces.ts';
 
-/** The user's file lies within one chunk, in two, or also has one for itself. */
+/** The user's file lies within one piece, in two, or also has one for itself. */
 const LENGTHS = [50, 200, 2 * PIECE];
 const IN_THE_WAY = { code: 'FILE_EXISTS', path: 'content/mine' };
 

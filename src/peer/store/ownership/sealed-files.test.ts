@@ -10,7 +10,7 @@ import { FileError, type FileLayer } from '../../disk/file-layer.ts';
 import { PartNames } from '../part-names.ts';
 import { PowerCutFiles } from '../testing/storage-faults.ts';
 import { statesOf } from '../testing/test-content.ts';
-import { LOOK_MS, type Seal, SealedFiles } from './sealed-files.ts';
+import { RECHECK_MS, type Seal, SealedFiles } from './sealed-files.ts';
 
 const threeBytes = (name: string) => ({ path: [name], length: 3 });
 const SINGLE = tableOf('a', [{ path: [], length: 3 }]);
@@ -34,7 +34,7 @@ function setting() {
   const files = sealable(all, layer, () => now);
   const read = (index = 0) => files.read(index, 0, new Uint8Array(3));
   const wait = () => {
-    now += LOOK_MS;
+    now += RECHECK_MS;
   };
   const seal = () => files.seal(statesOf({ files: all }, layer).entries());
   return { layer, files, read, wait, seal };
@@ -114,7 +114,7 @@ describe('Files read for uploads', () => {
     utimesSync(fullPath, 1, 1);
     assert.throws(read, refusal('CHANGED'));
     renameSync(other, fullPath);
-    now += LOOK_MS;
+    now += RECHECK_MS;
     assert.throws(read, refusal('CHANGED'), 'moving a file away and back changes its state');
     const changed = files.changed([0]);
     assert.deepEqual(changed, new Map([[0, layer.stat(['a'])]]));
@@ -122,7 +122,7 @@ describe('Files read for uploads', () => {
     assert.deepEqual(files.changed([0]), new Map());
     assert.equal(read(), 'abc');
     writeFileSync(fullPath, 'other');
-    now += LOOK_MS;
+    now += RECHECK_MS;
     assert.throws(read, refusal('CHANGED'));
   });
 

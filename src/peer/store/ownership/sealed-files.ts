@@ -4,7 +4,7 @@ import { FileError, type FileLayer, type FilePath, type FileState, isSameState }
 import type { PartNames } from '../part-names.ts';
 
 /** A file is checked for changes at most this often while it is read, so wrong data is sent for no longer than this. */
-export const LOOK_MS = 100;
+export const RECHECK_MS = 100;
 
 /** States of some files of a content, by index; undefined if a file is missing. */
 export type FileStates = ReadonlyMap<number, FileState | undefined>;
@@ -24,9 +24,9 @@ export type SealOf = (index: number) => Seal | null;
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** The last look at a file that may still be open. */
-interface Look {
-  /** Undefined if it was opened without a look. */
+/** The last inspect a file that may still be open. */
+interface LastStat {
+  /** Undefined if it was opened without a stat. */
   readonly inode: bigint | undefined;
   readonly atMs: number;
 }
@@ -43,7 +43,7 @@ export class SealedFiles {
   readonly #sealOf: SealOf;
   readonly #now: () => number;
   /** By file index. */
-  readonly #looks = new LazyMap<number, Look>();
+  readonly #lastStats = new LazyMap<number, LastStat>();
 
   constructor(all: FileTable, layer: Layer, names: PartNames, sealOf: SealOf, now: () => number) {
     this.all = all;
@@ -77,17 +77,17 @@ export class SealedFiles {
    */
   use<Result>(index: number, act: (path: FilePath) => Result): Result {
     const seal = this.#sealOf(index);
-    if (!this.#looks.has(index) && this.#looks.size >= FEW_FILES) this.close();
+    if (!this.#lastStats.has(index) && this.#lastStats.size >= FEW_FILES) this.close();
     return this.#names.use(index, (path) => {
-      if (seal !== null && seal !== 'writing') this.#look(index, path, seal);
-      else if (!this.#looks.has(index)) this.#looks.set(index, { inode: undefined, atMs: NEVER });
+      if (seal !== null && seal !== 'writing') this.#inspect(index, path, seal);
+      else if (!this.#lastStats.has(index)) this.#lastStats.set(index, { inode: undefined, atMs: NEVER });
       return act(path);
     });
   }
 
   close(): void {
     this.#layer.close();
-    this.#looks.clear();
+    this.#lastStats.clear();
   }
 
   /** Reads a finished, unchanged file if all of it is wanted. @returns false if it is any other case */
@@ -97,19 +97,19 @@ export class SealedFiles {
     return this.#layer.readOnce?.(this.all.pathOf(index), into, (state) => isSameState(state, seal)) ?? false;
   }
 
-  #look(index: number, path: FilePath, seal: FileState | undefined): void {
+  #inspect(index: number, path: FilePath, seal: FileState | undefined): void {
     const now = this.#now();
-    const last = this.#looks.get(index);
+    const last = this.#lastStats.get(index);
     // The path may lead to another file than the open one.
     if (last && last.inode !== seal?.inode) this.close();
-    else if (last && now - last.atMs < LOOK_MS) return;
+    else if (last && now - last.atMs < RECHECK_MS) return;
     const state = this.#layer.open(path) ?? this.#layer.stat(path);
     if (state === undefined || !isSameState(state, seal)) {
       // Close the wrong file, so that it is not read after the user restores the right one.
       this.close();
       throw changeError(path, state);
     }
-    this.#looks.set(index, { inode: state.inode, atMs: now });
+    this.#lastStats.set(index, { inode: state.inode, atMs: now });
   }
 }
 

@@ -1,4 +1,4 @@
-// Answers a repeated offer with one look at each file. Most such offers find nothing, and then need no verifying.
+// Answers a repeated offer with one inspect each file. Most such offers find nothing, and then need no verifying.
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,18 +16,18 @@ import { unlessFileError } from '../unless-file-error.ts';
 export function surveyWanted({ info, files, rows, verified, isWanted }: StoreParts, folder: string): FileSurvey {
   const missing: number[] = [];
   const longer: number[] = [];
-  let hasNews = rows.hasSuspects;
+  let needsVerifying = rows.hasSuspects;
   for (let index = 0; index < info.files.length; index++) {
     if (!info.files.isStored(index) || !isWanted(index)) continue;
     const length = info.files.lengthOf(index);
-    const look = unlessFileError(() => ({ state: files.stat(info.files.pathOf(index)) }));
-    const bytes = look ? look.state?.bytes : lengthAt(folder, info.files.textOf(index));
+    const found = unlessFileError(() => ({ state: files.stat(info.files.pathOf(index)) }));
+    const bytes = found ? found.state?.bytes : lengthAt(folder, info.files.textOf(index));
     if (bytes === undefined) missing.push(index);
     else if (bytes > length) longer.push(index);
     // An empty file has no recorded state.
-    hasNews ||= !look || (length === 0 ? bytes !== 0 : !isSameState(look.state, verified.stateOf(index)));
+    needsVerifying ||= !found || (length === 0 ? bytes !== 0 : !isSameState(found.state, verified.stateOf(index)));
   }
-  return { missing, longer, hasNews };
+  return { missing, longer, needsVerifying };
 }
 
 /** For a path that the store refuses, such as a link. */

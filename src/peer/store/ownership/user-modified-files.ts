@@ -1,15 +1,15 @@
 import { fileSpans, isEmptyFile, piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
-import type { StoreParts } from '../piece-writer.ts';
 import { readContent, readerOf } from '../content-reader.ts';
+import type { StoreParts } from '../piece-writer.ts';
 import type { FileConditions, UserModified, UserModifiedFile } from '../storage-messages.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 
 // A finished download belongs to the user. What the user moves, deletes or edits is neither offered nor wanted.
 
 /**
- * Finds what the user has moved, deleted or edited, once no chunk is doubtful.
- * @returns undefined if the download is unfinished, or lacks chunks for another reason
+ * Finds what the user has moved, deleted or edited, once no piece is unverified.
+ * @returns undefined if the download is unfinished, or lacks pieces for another reason
  * @throws {FileError}
  */
 export function findUserModified(store: StoreParts, wanted: Bitfield): UserModified | undefined {
@@ -83,7 +83,7 @@ function isUntouched({ info, names, verified, isWanted }: StoreParts, index: num
 }
 
 /**
- * They have neither chunks nor states. One without a record may not have been created yet, unless other files are
+ * They have neither pieces nor states. One without a record may not have been created yet, unless other files are
  * modified too.
  */
 function userModifiedEmptyFiles(

@@ -23,14 +23,14 @@ import { compareStamp, EDITED, markIn, PROTECTED, USER_MODIFIED } from './file-s
 const NO_STAMPS: FileStamps = new Map();
 
 /**
- * The state of each file when its chunks were verified. It is recorded before hashing a file and after writing to it,
+ * The state of each file when its pieces were verified. It is recorded before hashing a file and after writing to it,
  * never on exit. So if a file has another state later, another program changed it.
  */
 export class VerifiedFiles {
   readonly #files: FileTable;
   readonly #names: PartNames;
   readonly #layer: Pick<FileLayer, 'stat'>;
-  /** Nothing is known of a file before the first look. */
+  /** Nothing is known of a file before the first stat. */
   readonly #states: StateTable;
   /** Indexes of files whose state is not in the database yet. */
   readonly #unsaved: Bitfield;
@@ -44,7 +44,7 @@ export class VerifiedFiles {
   readonly #protected = new LazySet<number>();
   #isFinished = false;
 
-  /** @param carried see `ChunkStoreOptions`. It becomes this object's own table */
+  /** @param carried see `PieceStoreOptions`. It becomes this object's own table */
   constructor(files: FileTable, layer: Pick<FileLayer, 'stat'>, names: PartNames, carried?: StateTable) {
     this.#files = files;
     this.#names = names;
@@ -87,7 +87,7 @@ export class VerifiedFiles {
     return bytesOnDisk(this.#states, index);
   }
 
-  /** Returns false before the first look at a file, unless it came with its state. */
+  /** Returns false before the first inspect a file, unless it came with its state. */
   isKnown(index: number): boolean {
     return isKnown(this.#states, index);
   }
@@ -241,7 +241,7 @@ export class VerifiedFiles {
 
 /**
  * Returns the states of the files that have bytes, except those that have changed while they were hashed.
- * @param unreadPieces see `MadeTorrent`. A file that has only such pieces gets no second look
+ * @param unreadPieces see `MadeTorrent`. A file that has only such pieces gets no second stat
  * @throws {FileError}
  */
 export function stillAsHashed(

@@ -11,7 +11,7 @@ import { DiskFiles } from '../../disk/disk-files.ts';
 import { stateOf } from '../../disk/file-identity.ts';
 import { stateTable } from '../../disk/state-table.ts';
 import { infoSavedAs } from '../content-info.ts';
-import { LOOK_MS } from '../ownership/sealed-files.ts';
+import { RECHECK_MS } from '../ownership/sealed-files.ts';
 import { PartNames } from '../part-names.ts';
 import { IDLE_MS } from '../pool/thread-pool.ts';
 import { StoreError } from '../storage-messages.ts';
@@ -92,7 +92,7 @@ describe('Data read for uploads', () => {
     seal();
     endWrite();
     writeFileSync(fullPath, bytes);
-    clock.tick(LOOK_MS);
+    clock.tick(RECHECK_MS);
     await assert.rejects(read(0, PIECE), code('CHANGED'));
   });
 

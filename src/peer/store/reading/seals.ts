@@ -36,7 +36,7 @@ export class Seals {
     return this.#writes.has(index) ? 'writing' : stateIn(this.#states, index);
   }
 
-  /** Takes the news of the writing thread. */
+  /** Takes the changes of the writing thread. */
   apply(changes: StateChanges): void {
     applyChanges(this.#states, changes);
   }

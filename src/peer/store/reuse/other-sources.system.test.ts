@@ -118,7 +118,7 @@ describe('A later version', () => {
   });
 });
 
-it('A seeder that hides its pieces hears of an offered piece that was filled without it', async (t) => {
+it('A seeder that hides its pieces learns of an offered piece that was filled without it', async (t) => {
   const piece = noise(BLOCK_BYTES, 16);
   const version = await publish(t, undefined, { a: piece, b: piece, c: noise(10, 17) }, { pieceLength: BLOCK_BYTES });
   const complete = encodeExtendedHandshake({ extensions: new Map([['sk_complete', 5]]) });

@@ -66,7 +66,7 @@ export class TestCopy {
       .sort();
   }
 
-  /** Opens the content, after a clean stop if it is open, and hashes its doubtful pieces. */
+  /** Opens the content, after a clean stop if it is open, and hashes its unverified pieces. */
   async open({ isShared, ...options }: OpenOptions = {}): Promise<OpenContent> {
     const { sha1, folder, storage, tree } = this;
     await this.close();
@@ -75,7 +75,7 @@ export class TestCopy {
       .of(sha1)
       .open({ sha1, folder, metainfo: tree.metainfo, ...share, ...options }, tree.info.pieceCount);
     this.#isOpen = true;
-    for (const piece of opened.doubtful) if (await storage.of(sha1).check(piece)) opened.have.add(piece);
+    for (const piece of opened.unverified) if (await storage.of(sha1).check(piece)) opened.have.add(piece);
     return opened;
   }
 

@@ -9,9 +9,9 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { PEER_FILE } from '../../base/peer-file.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
-import { ChunkStore, type ChunkStoreOptions } from '../piece-store.ts';
 import { PeerDatabase } from '../database.ts';
 import { hashOfPiece } from '../piece-hash.ts';
+import { PieceStore, type PieceStoreOptions } from '../piece-store.ts';
 import { currentPath } from './part-path.ts';
 import { type TestContent, testContent } from './test-content.ts';
 import { writePiece } from './write-pieces.ts';
@@ -26,8 +26,8 @@ export class KillableDownload {
   readonly #files: DiskFiles;
   #database = PeerDatabase.open(this.#path);
   /** Holds from the next `restart` on. */
-  options: Pick<ChunkStoreOptions, 'isSequential' | 'purpose'> = {};
-  store: ChunkStore;
+  options: Pick<PieceStoreOptions, 'isSequential' | 'purpose'> = {};
+  store: PieceStore;
 
   constructor(
     t: TestContext,
@@ -57,17 +57,17 @@ export class KillableDownload {
     this.store = this.#open();
   }
 
-  /** Hashes the chunks of the files that have changed, as at the end of a download. */
+  /** Hashes the pieces of the files that have changed, as at the end of a download. */
   checkChanged(): void {
-    this.store.doubtChanged();
-    this.#checkDoubtful(this.store);
+    this.store.markChanged();
+    this.#checkUnverified(this.store);
   }
 
-  /** Hashes all files again. @param meanwhile runs when the store has looked at the files, but has not read them yet */
+  /** Hashes all files again. @param meanwhile runs when the store has inspected the files, but has not read them yet */
   recheck(meanwhile = () => {}): void {
-    this.store.doubtAll();
+    this.store.markAllUnverified();
     meanwhile();
-    this.#checkDoubtful(this.store);
+    this.#checkUnverified(this.store);
   }
 
   /** Closes all files. They are reopened when needed. */
@@ -108,7 +108,7 @@ export class KillableDownload {
     return path;
   }
 
-  /** Writes all chunks, as if peers had sent them. */
+  /** Writes all pieces, as if peers had sent them. */
   putAll(): void {
     for (let piece = 0; piece < this.content.info.pieceCount; piece++)
       writePiece(this.store, piece, this.content.piece(piece));
@@ -124,16 +124,16 @@ export class KillableDownload {
     }
   }
 
-  #open(): ChunkStore {
+  #open(): PieceStore {
     const { info } = this.content;
-    const store = ChunkStore.open({ database: this.#database, files: this.#files, info, ...this.options });
-    this.#checkDoubtful(store);
+    const store = PieceStore.open({ database: this.#database, files: this.#files, info, ...this.options });
+    this.#checkUnverified(store);
     return store;
   }
 
-  #checkDoubtful(store: ChunkStore): void {
+  #checkUnverified(store: PieceStore): void {
     const { info } = this.content;
-    for (const piece of [...store.doubtful]) {
+    for (const piece of [...store.unverified]) {
       const bytes = new Uint8Array(this.content.piece(piece).length);
       try {
         store.read(piece * info.pieceLength, bytes);

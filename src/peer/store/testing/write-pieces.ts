@@ -1,12 +1,12 @@
-import type { ChunkStore } from '../piece-store.ts';
+import type { PieceStore } from '../piece-store.ts';
 
 /** Writes verified pieces, and ends each full group at once. */
-export function writePieces(store: ChunkStore, pieces: ReadonlyMap<number, Uint8Array>): void {
+export function writePieces(store: PieceStore, pieces: ReadonlyMap<number, Uint8Array>): void {
   store.writer.write(pieces, () => {
     if (store.isGroupFull) store.flush();
   });
 }
 
-export function writePiece(store: ChunkStore, piece: number, bytes: Uint8Array): void {
+export function writePiece(store: PieceStore, piece: number, bytes: Uint8Array): void {
   writePieces(store, new Map([[piece, bytes]]));
 }

@@ -36,7 +36,7 @@ interface StoredRecord extends VersionRecord {
   /** See `ContentVersion.stored`. */
   readonly version: Uint8Array | undefined;
   /** The offsets of the verified pieces. */
-  readonly chunks: readonly number[];
+  readonly pieceOffsets: readonly number[];
 }
 
 /** The version that a place has. */
@@ -116,7 +116,7 @@ export function recordAt(database: PeerDatabase, { folder, savedAs }: Place): Pl
 export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord {
   const metainfo = database.metainfo(sha1);
   if (!metainfo) throw new CodedError('NO_EARLIER', `the version ${sha1} was removed before it could be updated`);
-  const doubtful = new Set(database.tail(sha1));
+  const unverified = new Set(database.tail(sha1));
   return {
     sha1,
     metainfo,
@@ -125,7 +125,7 @@ export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord {
     version: database.version(sha1),
     renamed: database.renamed(sha1)?.paths ?? new Map(),
     unwanted: database.unwanted(sha1),
-    chunks: database.chunks(sha1).filter((offset) => !doubtful.has(offset)),
+    pieceOffsets: database.chunks(sha1).filter((offset) => !unverified.has(offset)),
     lists: database.fileLists(sha1),
     isApplied: database.applied(sha1)?.isDone ?? false,
   };
@@ -147,8 +147,8 @@ export function isUnfinished(database: PeerDatabase, sha1: string, info?: Conten
 /**
  * Replaces the contents at a place, none of which may be open, in one transaction.
  * @param from the version that the switch has replaced
- * @param proven its `ChunkStore.provenStates`, if it was open until now
- * @returns `ChunkStoreOptions.carried` for the new version
+ * @param proven its `PieceStore.provenStates`, if it was open until now
+ * @returns `PieceStoreOptions.carried` for the new version
  */
 export function installRecord(
   database: PeerDatabase,
@@ -158,11 +158,11 @@ export function installRecord(
   torrent: ContentInfo,
   proven?: StateTable,
 ): StateTable {
-  const { sha1, metainfo, renamed, manifest, manifestHash, unwanted, version, chunks, runs, files } = record;
+  const { sha1, metainfo, renamed, manifest, manifestHash, unwanted, version, pieceOffsets, runs, files } = record;
   const info = infoSavedAs(torrent, savedAs, renamed);
   const count = info.files.length;
   const mounts = mountsOf(folder, info.files);
-  const { carried, doubtful } = carriedStates(info, record, proven);
+  const { carried, unverified } = carriedStates(info, record, proven);
   const stamped = new Map<number, FileStamp>();
   for (const [at, changed] of files.stamps.entries()) {
     if (changed !== undefined)
@@ -186,8 +186,10 @@ export function installRecord(
     if (unwanted) database.saveUnwanted(sha1, unwanted);
     if (version) database.saveVersion(sha1, version);
     database.change(sha1, {
-      addChunks: chunks,
-      addTail: record.isProven ? chunks.filter((offset) => doubtful.has(offset / info.pieceLength)) : chunks,
+      addChunks: pieceOffsets,
+      addTail: record.isProven
+        ? pieceOffsets.filter((offset) => unverified.has(offset / info.pieceLength))
+        : pieceOffsets,
       removeFiles: files.indexes.filter((index) => !stamped.has(index)),
       files: stamped,
       made: [[TOP_FOLDER, record.madeFolder], ...files.made.map((made, at) => [files.indexes[at], made] as const)],
@@ -198,7 +200,7 @@ export function installRecord(
 }
 
 /**
- * A kept file that the old version no longer vouches for was changed during the update, so its pieces are doubtful.
+ * A kept file that the old version no longer vouches for was changed during the update, so its pieces are unverified.
  * @param vouched undefined if the old version was not open. Opening the new one then compares the kept files with FILE
  */
 function carriedStates(info: ContentInfo, { runs, files, hasSeenAll }: NewRecord, vouched: StateTable | undefined) {
@@ -208,10 +210,10 @@ function carriedStates(info: ContentInfo, { runs, files, hasSeenAll }: NewRecord
   const carried = statesOfRuns(proven, kept, info.files.length);
   for (const [at, index] of files.indexes.entries()) copyRow(files.states, at, carried, index);
   const inDelta = new Set(files.indexes);
-  const doubtful = new Set<number>();
+  const unverified = new Set<number>();
   for (const index of needsProof ? outsideRuns(kept, info.files.length) : []) {
     if (info.files.isStored(index) && !inDelta.has(index))
-      for (const piece of piecesOf(info, index)) doubtful.add(piece);
+      for (const piece of piecesOf(info, index)) unverified.add(piece);
   }
-  return { carried, doubtful };
+  return { carried, unverified };
 }

@@ -3,9 +3,9 @@ import type { Scope } from '../../../runtime/scope.ts';
 import type { FileCalls } from '../../disk/disk-files.ts';
 import type { Place } from '../../disk/place.ts';
 import type { StateTable } from '../../disk/state-table.ts';
-import { ChunkStore } from '../piece-store.ts';
 import { passInfo } from '../content-info.ts';
 import type { PeerDatabase } from '../database.ts';
+import { PieceStore } from '../piece-store.ts';
 import { type ContentToOpen, notOpen, type OpenedContent } from '../storage-messages.ts';
 import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../versions/records.ts';
 import { type Opener, openParts } from './open-parts.ts';
@@ -16,7 +16,7 @@ const SMALL_SHARE_BYTES = 1 << 20;
 /** Unused shares become dormant when there are this many, so that they need only one transaction. */
 export const DORMANT_TOGETHER = 128;
 
-/** A complete share without its `ChunkStore`, which takes most of its memory. Its rows are as after a clean stop. */
+/** A complete share without its `PieceStore`, which takes most of its memory. Its rows are as after a clean stop. */
 interface DormantShare {
   readonly parts: Omit<ContentParts, 'store'>;
   /** In which its files were verified. */
@@ -36,7 +36,7 @@ export class OpenContents {
   /** The number of open contents in each place. */
   readonly #places = new Map<string, number>();
   /** See `expectInstall`. */
-  readonly #replaced = new Map<string, ChunkStore>();
+  readonly #replaced = new Map<string, PieceStore>();
 
   constructor(scope: Scope, database: PeerDatabase, native: FileCalls | undefined) {
     this.#writer = { scope, database };
@@ -85,9 +85,9 @@ export class OpenContents {
     const edited = content?.parts.store.edited;
     if (!edited) return record;
     const { store, info } = content.parts;
-    // The database doubts the last group until the content is closed.
-    const chunks = Array.from(store.have, (piece) => piece * info.pieceLength);
-    return { ...record, chunks, suspects: userModified && [...edited, ...userModified] };
+    // The database has the last group as unverified until the content is closed.
+    const pieceOffsets = Array.from(store.have, (piece) => piece * info.pieceLength);
+    return { ...record, pieceOffsets, suspects: userModified && [...edited, ...userModified] };
   }
 
   /** Keeps what an open content knows of its files beyond its `close`, until `install`. */
@@ -96,7 +96,7 @@ export class OpenContents {
     if (content) this.#replaced.set(sha1, content.parts.store);
   }
 
-  /** @returns `ChunkStoreOptions.carried` */
+  /** @returns `PieceStoreOptions.carried` */
   install(place: Place, from: string, record: NewRecord, torrent: ContentInfo): StateTable {
     const proven = this.#replaced.get(from)?.provenStates();
     this.#replaced.delete(from);
@@ -140,12 +140,12 @@ export class OpenContents {
     }
   }
 
-  /** Looks at no file, so the caller finds an edit just as it would have with the former store. */
+  /** Inspects no file, so the caller finds an edit just as it would have with the former store. */
   #wake(sha1: string): WritableContent | undefined {
     const dormant = this.#dormant.get(sha1);
     if (!dormant) return undefined;
     const { files, info } = dormant.parts;
-    const store = ChunkStore.open({ database: this.#writer.database, files, info, carried: dormant.states });
+    const store = PieceStore.open({ database: this.#writer.database, files, info, carried: dormant.states });
     const content = new WritableContent(this.#writer, { ...dormant.parts, store });
     this.#dormant.delete(sha1);
     this.#open.set(sha1, content);

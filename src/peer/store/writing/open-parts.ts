@@ -11,12 +11,12 @@ import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-
 import type { StateTable } from '../../disk/state-table.ts';
 import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
-import { ChunkStore } from '../piece-store.ts';
 import { infoSavedAs } from '../content-info.ts';
 import type { PeerDatabase, Saved } from '../database.ts';
 import { earlierVersions } from '../earlier-version.ts';
 import { noteFormerFiles } from '../migrations/former-files.ts';
 import { stillAsHashed } from '../ownership/verified-files.ts';
+import { PieceStore } from '../piece-store.ts';
 import { type Placed, placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
 import type { ContentToOpen, OpenedContent } from '../storage-messages.ts';
 import { type ContentParts, saveManifest, type Writer } from './writable-content.ts';
@@ -40,7 +40,7 @@ export interface OpenedParts {
 interface Located extends Pick<ContentParts, 'info' | 'files' | 'isBehindLink' | 'mounts' | 'requireDisks'> {
   readonly placed: Placed;
   readonly saved: Saved;
-  /** See `ChunkStoreOptions`. */
+  /** See `PieceStoreOptions`. */
   readonly carried: StateTable | undefined;
 }
 
@@ -104,11 +104,11 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   const former = formerOf(database, sha1, plain, torrent);
   const placed = (isSource ? placedAsBefore(database, sha1) : undefined) ?? place(opener, wanted, torrent, former);
   const { name, renamed } = placed;
-  const look = () => lstatSync(join(folder, name), { throwIfNoEntry: false });
+  const lstat = () => lstatSync(join(folder, name), { throwIfNoEntry: false });
   // A share whose files were deleted becomes a download when the user gets them again.
-  const isShared = former?.isShared === true && (!isAsked || look() !== undefined);
+  const isShared = former?.isShared === true && (!isAsked || lstat() !== undefined);
   const wasBehindLink = former?.isShared === false && former.follows !== undefined;
-  const isBehindLink = wasBehindLink && (!isAsked || look()?.isSymbolicLink() === true);
+  const isBehindLink = wasBehindLink && (!isAsked || lstat()?.isSymbolicLink() === true);
   const follows = isShared || isBehindLink ? former.follows : undefined;
   const saved = { name, isShared, follows };
   const isRestored =
@@ -161,7 +161,7 @@ function openStore(
   const { database } = writer;
   const { sha1, folder, purpose, hashed, isSequential } = wanted;
   const { info, files, saved, carried, isBehindLink, mounts, requireDisks } = located;
-  const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried });
+  const store = PieceStore.open({ database, files, info, purpose, isSequential, carried });
   try {
     if (hashed) store.adopt(hashed.states, hashed.areCopies);
   } finally {
@@ -185,11 +185,11 @@ function describe(
   const { sha1, store, torrent, applied } = parts;
   const { name, firstChoice, renamed } = located.placed;
   const { isShared, follows } = located.saved;
-  const { have, doubtful } = store;
+  const { have, unverified } = store;
   if (renamed.size > 0) scope.logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
   scope.logger.info(
     { sha1 },
-    `opened ${name} in ${folder}: ${have.count} of ${torrent.pieceCount} pieces are there, ${doubtful.count} must be checked`,
+    `opened ${name} in ${folder}: ${have.count} of ${torrent.pieceCount} pieces are there, ${unverified.count} must be checked`,
   );
   const query = { info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database };
   return {
@@ -204,10 +204,10 @@ function describe(
     version: database.version(sha1),
     earlier: have.isFull ? [] : earlierVersions(query),
     states: store.takeStates(),
-    news: store.takeNews(),
+    changes: store.takeChanges(),
     parts: store.names.shared,
     have: have.bytes.slice(),
-    doubtful: doubtful.bytes.slice(),
+    unverified: unverified.bytes.slice(),
     isSettled: store.isSettled && applied?.isDone !== false,
   };
 }

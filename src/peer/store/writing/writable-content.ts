@@ -12,23 +12,23 @@ import type { DiskFiles } from '../../disk/disk-files.ts';
 import type { DirectWrites } from '../../disk/linux-direct-write.ts';
 import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import type { AppliedManifest } from '../applied-manifest.ts';
-import type { ChunkStore } from '../piece-store.ts';
 import type { PeerDatabase } from '../database.ts';
 import { hasIgnoredLinks } from '../migrations/ignored-links.ts';
 import { hasHash, hashOfPiece } from '../piece-hash.ts';
+import type { PieceStore } from '../piece-store.ts';
 import { requireSpace } from '../require-space.ts';
 import type {
-  ChunkToWrite,
   ClaimChoices,
   DeletedKind,
-  FileNews,
+  FileChanges,
   FileSurvey,
   FinishedContent,
+  PieceToWrite,
   WritingCalls,
 } from '../storage-messages.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 
-/** A group that does not fill up ends this long after its first chunk. */
+/** A group that does not fill up ends this long after its first piece. */
 const GROUP_MS = 2_000;
 /** Downloads wait for a write that takes longer. */
 const SLOW_MS = 2_000;
@@ -37,13 +37,13 @@ const SLOW_MS = 2_000;
 export interface Writer {
   readonly scope: Scope;
   readonly database: PeerDatabase;
-  /** Defined only while chunks are written that need not stay in the page cache. */
+  /** Defined only while pieces are written that need not stay in the page cache. */
   direct?: DirectWrites | undefined;
 }
 
 export interface ContentParts {
   readonly sha1: string;
-  readonly store: ChunkStore;
+  readonly store: PieceStore;
   /** With the paths of the torrent, and with those that its files have on this disk. */
   readonly torrent: ContentInfo;
   readonly info: ContentInfo;
@@ -64,7 +64,7 @@ export interface ContentParts {
 export class WritableContent {
   readonly parts: ContentParts;
   readonly #writer: Writer;
-  /** Undefined before the first chunk that may bypass the page cache, and null if the system has no such writes. */
+  /** Undefined before the first piece that may bypass the page cache, and null if the system has no such writes. */
   #direct: DirectWrites | null | undefined;
   #groupTimer: Timer | undefined;
   /** Defined while a full group ends in the background. It never rejects. */
@@ -111,9 +111,9 @@ export class WritableContent {
     return await this.#changeInTurns(this.#claim(choices));
   }
 
-  async write(chunks: readonly ChunkToWrite[]): Promise<ReturnType<WritingCalls['write']>> {
+  async write(pieces: readonly PieceToWrite[]): Promise<ReturnType<WritingCalls['write']>> {
     const { applied } = this.parts;
-    if (this.#direct === undefined && chunks.some(({ isCold }) => isCold)) {
+    if (this.#direct === undefined && pieces.some(({ isCold }) => isCold)) {
       const native = await loadNative(() => import('../../disk/linux-direct-write.ts'));
       this.#direct = native ? new native.DirectWrites(this.#writer.scope.clock.now) : null;
     }
@@ -122,35 +122,35 @@ export class WritableContent {
     if (this.#mustCheckSpace) await this.#inTurns(this.#checkSpace());
     // The disk is slower than the network.
     if (this.#ending && this.parts.store.isGroupFull) await this.#ending;
-    return this.change(() => this.#write(chunks));
+    return this.change(() => this.#write(pieces));
   }
 
-  finish(looksForChanges: boolean): Promise<FinishedContent> {
-    return this.#changeInTurns(this.#finish(looksForChanges));
+  finish(checksForChanges: boolean): Promise<FinishedContent> {
+    return this.#changeInTurns(this.#finish(checksForChanges));
   }
 
-  lookAt(indexes: readonly number[]): ReturnType<WritingCalls['lookAt']> {
+  inspect(indexes: readonly number[]): ReturnType<WritingCalls['inspect']> {
     this.parts.requireDisks();
-    return this.change((store) => ({ changed: store.doubtChanged(indexes), news: store.takeNews() }));
+    return this.change((store) => ({ changed: store.markChanged(indexes), changes: store.takeChanges() }));
   }
 
   survey(): FileSurvey {
     const { store, files, applied } = this.parts;
     const survey = store.survey(files.folder);
-    return applied?.isDone === false || this.#failure !== undefined ? { ...survey, hasNews: true } : survey;
+    return applied?.isDone === false || this.#failure !== undefined ? { ...survey, needsVerifying: true } : survey;
   }
 
-  doubtAll(): FileNews {
+  markAllUnverified(): FileChanges {
     const { sha1, store, applied } = this.parts;
     this.#failure = undefined;
-    store.doubtAll();
+    store.markAllUnverified();
     if (isWorthRetrying(this.#writer.database.notCopied(sha1) ?? [])) applied?.reopen();
     this.#planEndOfGroup();
-    return store.takeNews();
+    return store.takeChanges();
   }
 
   /** Makes a change. If the last group has failed, throws that error instead. */
-  change<Result>(act: (store: ChunkStore) => Result): Result {
+  change<Result>(act: (store: PieceStore) => Result): Result {
     const { sha1, store } = this.parts;
     const { clock, logger } = this.#writer.scope;
     const failure = this.#failure;
@@ -166,7 +166,7 @@ export class WritableContent {
     }
   }
 
-  /** Ends a group that did not fill up. More chunks may never come, so it also closes the files. */
+  /** Ends a group that did not fill up. More pieces may never come, so it also closes the files. */
   endGroup(): void {
     try {
       this.parts.store.flush();
@@ -251,13 +251,13 @@ export class WritableContent {
     requireDisks();
     if (applied && restoresTree) yield* applied.restoreTree();
     const userModified = isAsked ? undefined : store.userModified();
-    if (userModified) return { lost: [], userModified, news: store.takeNews() };
+    if (userModified) return { lost: [], userModified, changes: store.takeChanges() };
     this.#mustCheckSpace = applied !== undefined && !store.have.isFull;
     // Only the manifest shows all holes of a sparse file. Without one, the first write checks: it may have come by
     // then.
     if (this.#mustCheckSpace && (yield* applied!.chunks())) yield* this.#checkSpace();
     if (applied) yield* applied.prepare();
-    return { lost: store.claim(overwrite), news: store.takeNews() };
+    return { lost: store.claim(overwrite), changes: store.takeChanges() };
   }
 
   *#checkSpace(): Steps {
@@ -267,18 +267,18 @@ export class WritableContent {
     this.#mustCheckSpace = false;
   }
 
-  #write(chunks: readonly ChunkToWrite[]): ReturnType<WritingCalls['write']> {
+  #write(pieces: readonly PieceToWrite[]): ReturnType<WritingCalls['write']> {
     const { info, store, requireDisks } = this.parts;
     requireDisks();
     const areRight: boolean[] = [];
     const verified = new Map<number, Uint8Array>();
-    for (const chunk of chunks) {
-      const bytes = receivedBytes(chunk.bytes);
-      const isRight = chunk.isRight ?? hasHash(bytes, hashOfPiece(info, chunk.piece));
+    for (const each of pieces) {
+      const bytes = receivedBytes(each.bytes);
+      const isRight = each.isRight ?? hasHash(bytes, hashOfPiece(info, each.piece));
       areRight.push(isRight);
-      if (isRight) verified.set(chunk.piece, bytes);
+      if (isRight) verified.set(each.piece, bytes);
     }
-    if (this.#direct && chunks.every(({ isCold }) => isCold)) this.#writer.direct = this.#direct;
+    if (this.#direct && pieces.every(({ isCold }) => isCold)) this.#writer.direct = this.#direct;
     try {
       store.writer.write(verified, () => {
         if (store.isGroupFull) this.#endFullGroup();
@@ -286,30 +286,30 @@ export class WritableContent {
     } finally {
       this.#writer.direct = undefined;
     }
-    return { areRight, news: store.takeNews() };
+    return { areRight, changes: store.takeChanges() };
   }
 
-  *#finish(looksForChanges: boolean): Steps<FinishedContent> {
+  *#finish(checksForChanges: boolean): Steps<FinishedContent> {
     const { store, requireDisks } = this.parts;
     const { logger } = this.#writer.scope;
     requireDisks();
     store.flush();
-    const changed = looksForChanges ? store.doubtChanged() : [];
+    const changed = checksForChanges ? store.markChanged() : [];
     if (changed.length > 0) {
       logger.info(`${changed.length} pieces are hashed again, because their files have changed`);
-      return { changed, news: store.takeNews(), notCopied: undefined };
+      return { changed, changes: store.takeChanges(), notCopied: undefined };
     }
     const userModified = store.userModified();
     const hasMissing = userModified?.files.some(({ isMissing }) => isMissing);
     const isLeftAlone = hasMissing && hasIgnoredLinks(this.#writer.database, this.parts.info);
     const applied = isLeftAlone ? undefined : this.parts.applied;
-    // Missing chunks would make it apply the manifest again, and bring back the folders that the user has moved.
+    // Missing pieces would make it apply the manifest again, and bring back the folders that the user has moved.
     if (applied && !(userModified && applied.isDone)) yield* applied.prepare();
     store.makeEmptyFiles(userModified);
     const ofFiles = store.finish();
     const notCopied = applied?.isDone === false ? condensed([...ofFiles, ...(yield* applied.finish())]) : undefined;
     applied?.rest();
-    return { changed, news: store.takeNews(), notCopied };
+    return { changed, changes: store.takeChanges(), notCopied };
   }
 
   /** For a change that a large manifest may make long. Other contents are served meanwhile. */

@@ -5,7 +5,7 @@ import { answerCalls } from '../../../runtime/threads/answer-calls.ts';
 import type { WritingThreadOptions } from '../storage-messages.ts';
 import { writingCalls } from './writing-calls.ts';
 
-// The thread that writes chunks and owns the database. Only this thread waits for writes to reach a disk.
+// The thread that writes pieces and owns the database. Only this thread waits for writes to reach a disk.
 
 const options = workerData as WritingThreadOptions;
 const scope = Scope.root({ logger: new Logger(options.logging, 'writing') });

@@ -8,7 +8,7 @@ import { type Gap, parseGaps, SK_PARTIAL } from '../../../bittorrent/partial-pie
 import { BLOCK_BYTES, type Block, encodeExtended, HAVE_NONE } from '../../../bittorrent/peer-wire.ts';
 import { TcpPeerTransport } from '../../base/transport/tcp-peer-transport.ts';
 import { peer, reached, type TestManager } from '../../content/testing/test-managers.ts';
-import { LOOK_MS } from '../../store/ownership/sealed-files.ts';
+import { RECHECK_MS } from '../../store/ownership/sealed-files.ts';
 import {
   assertCopy,
   assertNoBlame,
@@ -120,7 +120,7 @@ describe('A follower with a user-modified file passes on the other files of its 
   it('if it notices the edit only when the piece is requested', async (t) => {
     const { holder, beginLate, assertPassedOn } = await lesson(t, SMALL, { a: noise(310, 5), c: noise(500, 6) });
     edit(holder, 'b');
-    await sleep(LOOK_MS + 1);
+    await sleep(RECHECK_MS + 1);
     await assertPassedOn(await beginLate());
   });
 
@@ -177,7 +177,7 @@ describe('A follower with an edited file', { concurrency: true }, () => {
     const { holder, held, ask } = await edited(t);
     edit(holder, 'a', 300);
     edit(holder, 'c', 500);
-    await holder.manager.storage.placed(held.sha1).lookAt([0]);
+    await holder.manager.storage.placed(held.sha1).inspect([0]);
     assert.equal(await ask({ piece: 0, begin: 700, length: 500 }), undefined);
   });
 

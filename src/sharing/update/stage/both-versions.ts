@@ -24,7 +24,7 @@ const NOTHING_THERE = {
   renamed: new Map(),
   isApplied: false,
   isAssumed: true,
-  chunks: [],
+  pieceOffsets: [],
   lists: { stamps: NO_ENTRIES, made: NO_ENTRIES },
 };
 

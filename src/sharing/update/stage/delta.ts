@@ -67,7 +67,7 @@ export class Delta {
     return this.#members.has(index);
   }
 
-  /** Once there are `StagedFiles`, use their `include`, which looks at the file. */
+  /** Once there are `StagedFiles`, use their `include`, which inspects the file. */
   add(index: number): void {
     this.#members.add(index);
   }
@@ -98,7 +98,7 @@ export class Delta {
     return indexesOf(other);
   }
 
-  /** Looks at each kept file once, and returns those that the user has changed or removed. */
+  /** Inspects each kept file once, and returns those that the user has changed or removed. */
   findTouched(): number[] {
     return indexesOf(filterRuns(this.#kept(), (from) => !this.#old.isUntouched(from)));
   }

@@ -95,7 +95,7 @@ describe('An update that trusts its records', () => {
     await locked.unlock('staged');
   });
 
-  it('ends like one that looks at everything, whether or not the edits were noticed', async () => {
+  it('ends like one that inspects everything, whether or not the edits were noticed', async () => {
     const path = fc.nat(23).map(nameOf);
     const round = fc.record({
       edited: fc.array(path, { maxLength: 2 }),
@@ -129,7 +129,7 @@ describe('An update that trusts its records', () => {
   });
 });
 
-describe('An update that looks for edits itself', () => {
+describe('An update that checks for edits itself', () => {
   const EDITS: Record<string, (path: string) => void> = {
     'same length and time'(path) {
       const { size, atime, mtime } = fs.statSync(path);

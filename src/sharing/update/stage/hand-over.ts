@@ -61,7 +61,7 @@ export function handOverOf(place: Place, switched: Switched, verified?: Verified
       unwanted: next.unwanted.bytes,
       manifestHash: next.manifestHash,
       version: stored.version === undefined ? undefined : bytesOf(stored.version),
-      chunks: [...have].map((piece) => piece * next.info.pieceLength),
+      pieceOffsets: [...have].map((piece) => piece * next.info.pieceLength),
       runs: stored.runs,
       files: newEntries(switched, next, have, live, verified),
       madeFolder: top?.kind === 'folder' ? madeFolderOf(stored, top.identity) : undefined,

@@ -35,7 +35,7 @@ export function isUnchanged(one: Seen | undefined, other: Seen | undefined): boo
   return haveSameTimes(one, other) && one?.identity === other?.identity;
 }
 
-/** Reads the live folder, in which the user may work at any time. It looks at each path once, until it is told to look again. */
+/** Reads the live folder, in which the user may work at any time. It inspects each path once, until it is told to check again. */
 export class LiveFiles {
   /** Nothing is seen at the paths for which this returns true. */
   isHidden: (path: string) => boolean = () => false;
@@ -55,19 +55,19 @@ export class LiveFiles {
   }
 
   seen(path: string): Seen | undefined {
-    return this.#seen.get(path) ?? (this.#seen.has(path) ? undefined : this.lookAgain(path));
+    return this.#seen.get(path) ?? (this.#seen.has(path) ? undefined : this.statAgain(path));
   }
 
-  lookAgain(path: string): Seen | undefined {
-    const stats = this.#tree.look(path);
+  statAgain(path: string): Seen | undefined {
+    const stats = this.#tree.lstat(path);
     const seen = stats && !this.isHidden(path) ? seenOf(this.#tree.at(path), stats) : undefined;
     this.#seen.set(path, seen);
     return seen;
   }
 
-  /** Returns the state that a regular file has now. It costs half as much as `lookAgain`, and is not remembered. */
+  /** Returns the state that a regular file has now. It costs half as much as `statAgain`, and is not remembered. */
   stateOf(path: string): FileState | undefined {
-    const stats = this.#tree.look(path);
+    const stats = this.#tree.lstat(path);
     return stats?.isFile() ? stateOf(stats) : undefined;
   }
 
@@ -83,18 +83,18 @@ export class LiveFiles {
 
   /** Returns whether an entry exists, and belongs to the account that runs this peer. */
   isOfThisUser(path: string): boolean {
-    const owner = this.#tree.look(path)?.uid;
+    const owner = this.#tree.lstat(path)?.uid;
     return owner !== undefined && Number(owner) === (process.geteuid?.() ?? Number(owner));
   }
 
-  /** Looks at everything again from now on. */
+  /** Inspects everything again from now on. */
   forget(): void {
     this.#seen.clear();
     this.#tree.forget();
   }
 
   /**
-   * @param seen the state that the file must still have afterwards; undefined if the caller looks at it again later
+   * @param seen the state that the file must still have afterwards; undefined if the caller inspects it again later
    * @returns false if it is gone or has changed; `into` may then hold the user's data
    */
   read(path: string, seen: Seen | undefined, offset: number, into: Uint8Array): boolean {

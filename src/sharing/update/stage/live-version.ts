@@ -56,7 +56,7 @@ export class LiveVersion extends LocalVersion {
     live.isHidden = (path) => this.#isRespelled(path);
     const { pieceCount, pieceLength } = this.info;
     this.#have = new Bitfield(pieceCount);
-    for (const piece of record.chunks.map((offset) => offset / pieceLength)) {
+    for (const piece of record.pieceOffsets.map((offset) => offset / pieceLength)) {
       if (Number.isInteger(piece) && piece < pieceCount) this.#have.add(piece);
     }
   }
@@ -218,7 +218,7 @@ export class LiveVersion extends LocalVersion {
     return isSame && seen.bytes === this.info.files.lengthOf(index);
   }
 
-  /** Looks at a file, and returns whether it is still as it was verified. An empty one has no recorded state. */
+  /** Inspects a file, and returns whether it is still as it was verified. An empty one has no recorded state. */
   isUntouched(index: number): boolean {
     const length = this.info.files.lengthOf(index);
     const state = this.#live.stateOf(this.pathOf(index));

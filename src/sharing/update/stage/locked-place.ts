@@ -33,7 +33,7 @@ interface OpenedUpdate {
   readonly fileCount: number;
   readonly unwanted: Uint8Array;
   readonly have: Uint8Array;
-  readonly doubtful: Uint8Array;
+  readonly unverified: Uint8Array;
 }
 
 /**
@@ -79,9 +79,9 @@ export class LockedPlace {
   async open(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): Promise<OpenedUpdate> {
     // Choosing names may create trial files.
     const update = await this.#withRoom(() => this.#begin({ old, next }));
-    const doubtful = update.survey().bytes;
+    const unverified = update.survey().bytes;
     const { renamed, unwanted } = update.next;
-    return { renamed, fileCount: unwanted.size, unwanted: unwanted.bytes, have: update.files.have.bytes, doubtful };
+    return { renamed, fileCount: unwanted.size, unwanted: unwanted.bytes, have: update.files.have.bytes, unverified };
   }
 
   check(piece: number): boolean {
@@ -147,8 +147,8 @@ export class LockedPlace {
     return this.#staged.userModified();
   }
 
-  doubtAll(): void {
-    this.#staged.files.doubtAll();
+  markAllUnverified(): void {
+    this.#staged.files.markAllUnverified();
   }
 
   async finish(version: Uint8Array | undefined): Promise<HandOver | { readonly lost: number[] }> {

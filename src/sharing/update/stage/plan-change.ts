@@ -175,15 +175,15 @@ export class ChangePlan {
     const copy = withheld.earlier.get(path);
     // A folder leaves only once it is empty, because the user may have put files there.
     if (copy && copy.mark !== FOLDER_MARK) {
-      const now = live.lookAgain(path);
+      const now = live.statAgain(path);
       return { path, mark: now && hasMark(now, copy.mark) ? copy.mark : undefined, why: 'edited' };
     }
     const link = this.#oldLinks.get(path);
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
     const index = old.indexOf(path);
     const mayBeRetired = (index !== undefined || isCachePath(path)) && !this.#moving.has(path);
-    // The last look may be seconds old, and a mark does not show an edit that keeps the length and the time.
-    const seen = mayBeRetired ? live.lookAgain(path) : undefined;
+    // The last stat may be seconds old, and a mark does not show an edit that keeps the length and the time.
+    const seen = mayBeRetired ? live.statAgain(path) : undefined;
     if (!seen) return { path, why: 'added' };
     const owner = index === undefined ? 'user' : old.ownerOf(index, seen);
     const isCache = !isPublishers(owner) && isProgramCache(live, path, seen);

@@ -148,7 +148,7 @@ test('what an unfinished first download has fetched counts for the next version'
     const place = new TestPlace(() => disk.calls);
     const first = version({ video: A + B, z: 'one' });
     const { record } = await place.update(first);
-    place.record = { ...place.record, chunks: [] };
+    place.record = { ...place.record, pieceOffsets: [] };
     const part = join(place.place.folder, ...new PartNames(first.info.files, record.sha1).partPath(0));
     fs.renameSync(join(place.top, 'video'), part);
     fs.writeFileSync(part, arrived);
@@ -161,7 +161,7 @@ test('an update keeps a part that another program has written to', async () => {
   const place = new TestPlace(() => ({}));
   const first = version({ video: A });
   const { record } = await place.update(first);
-  place.record = { ...place.record, chunks: [], stamps: place.record.stamps.map((stamp) => EDITED + stamp) };
+  place.record = { ...place.record, pieceOffsets: [], stamps: place.record.stamps.map((stamp) => EDITED + stamp) };
   const part = join(place.place.folder, ...new PartNames(first.info.files, record.sha1).partPath(0));
   fs.renameSync(join(place.top, 'video'), part);
   fs.writeFileSync(part, B);
@@ -174,7 +174,7 @@ test('an update clears away the parts that a kill has left without records', asy
   const place = new TestPlace(() => ({}));
   const first = version({ gone: A, video: B });
   const { record } = await place.update(first);
-  place.record = { ...record, chunks: [], made: [], stamps: [] };
+  place.record = { ...record, pieceOffsets: [], made: [], stamps: [] };
   const names = new PartNames(first.info.files, record.sha1);
   for (const [index, { kind, path }] of [...first.info.files].entries()) {
     if (kind === 'file')

@@ -198,7 +198,7 @@ export class Stage {
       earlier: old ? [old.sha1] : [],
       unwanted: Bitfield.fromWire(opened.unwanted, opened.fileCount),
       have: Bitfield.fromWire(opened.have, pieceCount),
-      doubtful: Bitfield.fromWire(opened.doubtful, pieceCount),
+      unverified: Bitfield.fromWire(opened.unverified, pieceCount),
     };
   }
 
@@ -259,7 +259,7 @@ export class Stage {
     this.#next = undefined;
     this.#wanted = undefined;
     onSwitched(handOver);
-    return handOver.record.chunks.map((offset) => offset / pieceLength).filter((piece) => !have.has(piece));
+    return handOver.record.pieceOffsets.map((offset) => offset / pieceLength).filter((piece) => !have.has(piece));
   }
 
   /** Replaces the rows for a version that no download has staged, and closes the journal. */

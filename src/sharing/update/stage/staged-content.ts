@@ -93,9 +93,9 @@ export class StagedContent implements ExternalStorage {
     return (await this.#checks.areRight)[index];
   }
 
-  async doubtAll(): Promise<void> {
-    if (await this.#stage.resume()) await this.#stage.call('doubtAll');
-    else await this.#placed().doubtAll();
+  async markAllUnverified(): Promise<void> {
+    if (await this.#stage.resume()) await this.#stage.call('markAllUnverified');
+    else await this.#placed().markAllUnverified();
   }
 
   finish(): Promise<readonly number[]> {

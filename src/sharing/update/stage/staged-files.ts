@@ -6,7 +6,7 @@ import { Bitfield } from '../../../peer/base/bitfield.ts';
 import type { PieceSpan } from '../../../peer/base/needed-bytes.ts';
 import { areKnownZeros } from '../../../peer/base/zeros.ts';
 import type { IsHole } from '../../../peer/disk/holes.ts';
-import { look, withOpen } from '../../../peer/disk/real-tree.ts';
+import { lstat, withOpen } from '../../../peer/disk/real-tree.ts';
 import { type WriteCalls, writeBytes } from '../../../peer/disk/write-bytes.ts';
 import { isZeroPiece } from '../../../peer/store/piece-hash.ts';
 import { partsOfPiece } from '../../../peer/store/piece-parts.ts';
@@ -66,7 +66,7 @@ export class StagedFiles {
     this.#takeOverStaged();
   }
 
-  /** Returns whether a file is outside the delta, so that nobody has looked at it. */
+  /** Returns whether a file is outside the delta, so that nobody has inspected it. */
   isKept(index: number): boolean {
     return this.#options.version.info.files.isStored(index) && !this.#options.delta.has(index);
   }
@@ -238,13 +238,13 @@ export class StagedFiles {
   }
 
   /** Forgets all pieces. */
-  doubtAll(): void {
+  markAllUnverified(): void {
     for (const piece of [...this.have]) this.have.remove(piece);
     this.takeLost();
   }
 
   /**
-   * Looks at the files of the delta again.
+   * Inspects the files of the delta again.
    * @returns the pieces that are no longer known to be right, since the last call
    */
   takeLost(): number[] {
@@ -253,7 +253,7 @@ export class StagedFiles {
     disks.forget();
     for (const [index, source] of this.#sources.entries()) {
       if (source === 'staged') {
-        if (Number(look(this.pathOf(index))?.size) !== version.info.files.lengthOf(index)) this.#changed(index);
+        if (Number(lstat(this.pathOf(index))?.size) !== version.info.files.lengthOf(index)) this.#changed(index);
       } else if (source && !isUnchanged(source, live.seen(this.originOf(index)))) this.#changed(index);
     }
     const lost = [...this.#lost];
@@ -267,11 +267,11 @@ export class StagedFiles {
    */
   #takeOverStaged(): void {
     const { version, delta, disks } = this.#options;
-    const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => look(folder));
+    const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => lstat(folder));
     const left = new Set(folders.flatMap((folder) => readdirSync(folder).map((name) => join(folder, name))));
     if (left.size === 0) return;
     const take = (index: number, path: string | undefined) => {
-      const stats = path !== undefined && left.has(path) ? look(path) : undefined;
+      const stats = path !== undefined && left.has(path) ? lstat(path) : undefined;
       if (!stats?.isFile() || stats.nlink > 1) return;
       left.delete(path!);
       // An attempt that was undone has given it its final mode.
@@ -283,7 +283,7 @@ export class StagedFiles {
     };
     const names = new Set(left.values().map((path) => basename(path)));
     for (const index of delta.indexes) if (names.has(this.nameOf(index))) take(index, this.pathOf(index));
-    const alike = Map.groupBy(left, (path) => `${look(path)?.size} ${dirname(path)}`);
+    const alike = Map.groupBy(left, (path) => `${lstat(path)?.size} ${dirname(path)}`);
     for (const index of delta.indexes.filter((each) => left.size > 0 && !this.#sources.get(each))) {
       take(index, alike.get(`${version.info.files.lengthOf(index)} ${dirname(this.pathOf(index))}`)?.pop());
     }
@@ -313,7 +313,7 @@ export class StagedFiles {
   #changed(index: number): void {
     const { live, version } = this.#options;
     for (const piece of piecesOf(version.info, index)) if (this.have.remove(piece)) this.#lost.add(piece);
-    live.lookAgain(this.originOf(index));
+    live.statAgain(this.originOf(index));
     this.#sources.set(index, this.#borrow(index));
   }
 
@@ -324,7 +324,7 @@ export class StagedFiles {
     if (source === undefined) return false;
     const isRead =
       source === 'staged'
-        ? look(this.pathOf(index)) !== undefined && withOpen(this.pathOf(index), (fd) => readAll(fd, offset, into))
+        ? lstat(this.pathOf(index)) !== undefined && withOpen(this.pathOf(index), (fd) => readAll(fd, offset, into))
         : live.read(this.originOf(index), mustBeAsSeen ? source : undefined, offset, into);
     if (!isRead) this.#changed(index);
     return isRead;
@@ -333,7 +333,7 @@ export class StagedFiles {
   #hasHole(index: number, offset: number, length: number): boolean {
     const { live, isHole } = this.#options;
     if (this.borrowed(index)) return live.hasHole(this.originOf(index), undefined, offset, length);
-    if (!isHole || !this.isStaged(index) || !look(this.pathOf(index))) return false;
+    if (!isHole || !this.isStaged(index) || !lstat(this.pathOf(index))) return false;
     return withOpen(this.pathOf(index), (fd) => isHole(fd, offset, length));
   }
 

@@ -10,7 +10,7 @@ import { type AttributeName, FileError } from '../../../peer/disk/file-layer.ts'
 import type { IsHole } from '../../../peer/disk/holes.ts';
 import { requireClosed } from '../../../peer/disk/open-files.ts';
 import { type Place, pathOfPlace } from '../../../peer/disk/place.ts';
-import { look, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '../../../peer/disk/real-tree.ts';
+import { lstat, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '../../../peer/disk/real-tree.ts';
 import { condensed } from '../../../peer/disk/tree/not-copied.ts';
 import type { WriteCalls } from '../../../peer/disk/write-bytes.ts';
 import { isPublishers } from '../../../peer/store/ownership/owner.ts';
@@ -55,7 +55,7 @@ export interface UpdateStyle {
   /** With `keep`: the visible folder gets the whole old version, also the files that the next one has too. */
   readonly keepsUnchanged?: boolean | undefined;
   /**
-   * The caller hears when files of the open version change, and has them verified. So the update looks only at the
+   * The caller is notified when files of the open version change, and has them verified. So the update checks only the
    * files that differ between the versions, or are known to be edited. It counts only if edits are kept.
    */
   readonly trustsRecords?: boolean | undefined;
@@ -72,7 +72,7 @@ export interface StagedUpdateOptions {
   readonly isRevert?: boolean;
 }
 
-/** One update of one place, from the first look at the live folder to the switch. All of it waits for the disk. */
+/** One update of one place, from the first inspect the live folder to the switch. All of it waits for the disk. */
 export class StagedUpdate {
   readonly old: LiveVersion;
   readonly next: LocalVersion;
@@ -83,7 +83,7 @@ export class StagedUpdate {
   readonly #live: LiveFiles;
   readonly #isAtomic: boolean;
   /** False if the caller has named all edits. */
-  readonly #looksForEdits: boolean;
+  readonly #checksForEdits: boolean;
   readonly #delta: Delta;
   readonly #databases: PublishedDatabases;
   readonly #withheld: WithheldCopies;
@@ -104,7 +104,7 @@ export class StagedUpdate {
     const hasAttributes = this.old.record.isApplied && this.old.manifestBytes !== undefined;
     const mayKeep = hasAttributes && !this.#isAtomic && !options.isRevert && !next.keepsUnchanged;
     const suspects = this.#editsStay ? options.old?.suspects : undefined;
-    this.#looksForEdits = suspects === undefined;
+    this.#checksForEdits = suspects === undefined;
     this.#delta = new Delta(this.old, this.next, mayKeep ? (suspects ?? []) : undefined);
     for (const index of this.#findEdits()) this.#delta.add(index);
     // A version of `--atomic` has a folder of its own, where no file of another one is.
@@ -134,13 +134,13 @@ export class StagedUpdate {
     this.#borrowParts();
     this.#compareManifests();
     const unproven = this.#delta.pieces();
-    const doubtful = new Bitfield(unproven.size);
+    const unverified = new Bitfield(unproven.size);
     for (let piece = 0; piece < unproven.size; piece++) if (!unproven.has(piece)) files.have.add(piece);
     for (const piece of unproven) {
       if (this.old.vouchesFor(this.next, files, piece)) files.have.add(piece);
-      else if (files.mayHave(piece)) doubtful.add(piece);
+      else if (files.mayHave(piece)) unverified.add(piece);
     }
-    return doubtful;
+    return unverified;
   }
 
   /** @throws {ManifestError} */
@@ -259,7 +259,7 @@ export class StagedUpdate {
 
   /** Returns the files outside the delta that have changed without the caller's knowledge. */
   #findEdits(): number[] {
-    if (!this.#looksForEdits) return [];
+    if (!this.#checksForEdits) return [];
     this.#live.forget();
     return this.#delta.findTouched();
   }
@@ -385,7 +385,7 @@ export class StagedUpdate {
     syncEntries([...arriving, ...new Set(arriving.map((path) => dirname(path)))], calls);
     const markAt = (at: number, where: FileLocation) => {
       if (where === 'live') return live.seen(files.originOf(at))!.mark;
-      return where ? markOf(files.pathOf(at), look(files.pathOf(at))!) : null;
+      return where ? markOf(files.pathOf(at), lstat(files.pathOf(at))!) : null;
     };
     const looked = Array.from(locations, ([at, where]) => [at, markAt(at, where)] as const);
     const hasSameManifest = Buffer.compare(next.manifestBytes ?? NOTHING, old.manifestBytes ?? NOTHING) === 0;
@@ -432,7 +432,7 @@ export class StagedUpdate {
       at: former === undefined ? keptIn : versions.targetOf(former),
       lacking: [...unmarked, ...plan.caches].filter(isLacking),
     });
-    const verified = { next, live, hasSeenAll: this.#looksForEdits };
+    const verified = { next, live, hasSeenAll: this.#checksForEdits };
     const handOver = handOverOf(place, switched, isProven ? verified : undefined);
     const unkept = [...notKept(refused.mode, 'mode'), ...notKept(refused.time, 'time')];
     return { ...handOver, notCopied: condensed([...tree.notCopied, ...unkept, ...handOver.notCopied]) };
@@ -456,7 +456,7 @@ export class StagedUpdate {
   #stageRetired(index: number, previous: PreviousVersion, path: string, mark: string): boolean {
     const tree = this.#options.work.previousTree(previous, path);
     const from = tree.at(path);
-    const there = tree.look(path);
+    const there = tree.lstat(path);
     if (!there?.isFile() || markOf(from, there) !== mark) return false;
     // A file in a visible folder belongs to the user.
     const mayLink = this.#isAtomic || previous.at === undefined;

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { databaseOf } from '../../../peer/disk/databases/database-files.ts';
-import { FOLDER_MARK, linkMark, look } from '../../../peer/disk/real-tree.ts';
+import { FOLDER_MARK, linkMark, lstat } from '../../../peer/disk/real-tree.ts';
 import { withParents } from '../../../peer/disk/slashed-paths.ts';
 import { orNothing } from '../../../peer/disk/system-errors.ts';
 import { storedInfo } from '../../../peer/store/content-info.ts';
@@ -97,13 +97,13 @@ export class WithheldCopies {
   /** The earlier ones stay in the list, because the switch may never happen. */
   save(): void {
     if (this.#judged.length > 0) replaceFileSync(this.#list, JSON.stringify(this.#judged));
-    else if (look(this.#list)) removeFile(this.#list);
+    else if (lstat(this.#list)) removeFile(this.#list);
   }
 
   /** Returns undefined if it is gone, or if the user has brought it. */
   #marked(copy: WithheldCopy): WithheldCopy | undefined {
     const { path, inside, sha256 } = copy;
-    const seen = this.#live.lookAgain(path);
+    const seen = this.#live.statAgain(path);
     const index = this.#old.indexOf(path);
     if (!seen) return undefined;
     if (index === undefined) return sha256 && sha256 !== this.#hashOf(path, seen) ? { path, inside } : copy;
@@ -142,7 +142,7 @@ function foldersAndLinksOf(old: LiveVersion): WithheldCopy[] {
 
 /** Without a readable list, the copies count as the user's files, which loses nothing. */
 function read(list: string): WithheldCopy[] {
-  const parsed: unknown = look(list) && orNothing(() => JSON.parse(readFileSync(list, 'utf8')));
+  const parsed: unknown = lstat(list) && orNothing(() => JSON.parse(readFileSync(list, 'utf8')));
   if (!Array.isArray(parsed)) return [];
   return parsed.filter((copy) => typeof copy?.path === 'string' && typeof copy.inside === 'string');
 }

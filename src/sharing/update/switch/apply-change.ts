@@ -6,7 +6,7 @@ import { mayBeDatabase, requireMovable } from '../../../peer/disk/databases/open
 import { fileOpen } from '../../../peer/disk/open-files.ts';
 import {
   isSameEntry,
-  look,
+  lstat,
   markOf,
   RealTree,
   type SwitchCalls,
@@ -85,7 +85,7 @@ export class TreeChange {
   #leave(leaving: Displaced): void {
     const { tree } = this.#options;
     this.#judgeRetired(leaving);
-    const there = tree.look(leaving.path);
+    const there = tree.lstat(leaving.path);
     this.#requireMovable(leaving.path, there);
     this.#keepIfInUse(leaving);
     if (there?.isDirectory() !== false || !this.#keepUnlessOld(leaving)) return;
@@ -106,10 +106,10 @@ export class TreeChange {
   #removeDatabase(path: string, members: readonly Displaced[]): void {
     const { tree, disks, kept } = this.#options;
     const arrival = members.find((each): each is ArrivingFile => each.path === path && 'staged' in each);
-    this.#requireMovable(path, tree.look(path), arrival && disks.stagedPath(path, arrival.staged));
+    this.#requireMovable(path, tree.lstat(path), arrival && disks.stagedPath(path, arrival.staged));
     const companions = presentCompanions(tree, path);
     const isOld = (each: string) => {
-      const there = tree.look(each);
+      const there = tree.lstat(each);
       if (!there?.isFile()) return true;
       return members.some((old) => old.path === each && hasMark(markedEntry(tree.at(each), there), old.mark));
     };
@@ -138,7 +138,7 @@ export class TreeChange {
   #unlockFolders(): void {
     const { tree } = this.#options;
     for (const { path } of this.#change.folders) {
-      const there = tree.contains(path) ? tree.look(path) : undefined;
+      const there = tree.contains(path) ? tree.lstat(path) : undefined;
       if (there?.isDirectory()) unlock(tree.at(path), there);
     }
   }
@@ -147,32 +147,32 @@ export class TreeChange {
     const { tree, disks, kept } = this.#options;
     const { path } = arrival;
     const staged = disks.stagedPath(path, arrival.staged);
-    const fresh = look(staged);
+    const fresh = lstat(staged);
     if (fresh) {
       kept.makeFolder(tree, parentOf(path), undefined, this.#reserved);
-      const there = tree.look(path);
+      const there = tree.lstat(path);
       if (!isSameEntry(fresh, there)) {
         // An interrupted run may have left a second name of the new file, or of the old one.
-        const left = this.#retired(arrival).look(slotOf(arrival));
+        const left = this.#retired(arrival).lstat(slotOf(arrival));
         if (isSameEntry(left, fresh) || isSameEntry(left, there)) unlinkSync(this.#slot(arrival));
         this.#judgeRetired(arrival);
         this.#requireMovable(path, there, staged);
         this.#replace(staged, arrival);
       }
-      if (look(staged)) unlinkSync(staged);
+      if (lstat(staged)) unlinkSync(staged);
     }
     this.#judgeRetired(arrival);
   }
 
   /**
-   * Never renames onto the old file. That would lose what the user has saved since the last look, and on SMB it deletes
+   * Never renames onto the old file. That would lose what the user has saved since the last stat, and on SMB it deletes
    * an open file. So without an exchange, the path is empty for a moment.
    */
   #replace(staged: string, arrival: ArrivingFile): void {
     this.#keepIfInUse(arrival);
     if (this.#keepUnlessOld(arrival)) {
       const slot = this.#slot(arrival);
-      if (look(slot)) unlinkSync(slot);
+      if (lstat(slot)) unlinkSync(slot);
       if (this.#exchange(staged, arrival.path, slot)) return;
       this.#moveAway(arrival.path, slot);
     }
@@ -199,7 +199,7 @@ export class TreeChange {
   /** Returns whether the entry at a path is the unchanged one of the old version. Anything else gets a new name. */
   #keepUnlessOld({ path, mark, why }: Displaced): boolean {
     const { tree, kept } = this.#options;
-    const there = tree.look(path);
+    const there = tree.lstat(path);
     if (!there) return false;
     if (hasMark(markedEntry(tree.at(path), there), mark)) return true;
     kept.keep(tree, { path, why: there.isDirectory() ? 'added' : why, reserved: this.#reserved });
@@ -211,7 +211,7 @@ export class TreeChange {
     const { tree, kept } = this.#options;
     const { path, mark, why } = displaced;
     const retired = this.#retired(displaced);
-    const [from, there] = [retired.at(slotOf(displaced)), retired.look(slotOf(displaced))];
+    const [from, there] = [retired.at(slotOf(displaced)), retired.lstat(slotOf(displaced))];
     if (!there || (mark !== undefined && markOf(from, there) === withoutStamp(mark))) return;
     kept.keep(tree, { from, path, why, reserved: this.#reserved });
   }
@@ -246,7 +246,7 @@ function slotOf({ path, mark, becomes }: Displaced): string {
 /** The last step: sets modes and times. @returns the paths for which that was refused */
 export function applyAttributes({ files, folders, newFolders }: Change, tree: RealTree): string[] {
   const isRefused = (file: TouchedFile) => {
-    const [at, there] = [tree.at(file.path), tree.look(file.path)];
+    const [at, there] = [tree.at(file.path), tree.lstat(file.path)];
     // The user may have given it a second name since the plan.
     return there && markOf(at, there) === file.mark && (there.nlink > 1 || !setAttributes(at, file));
   };
@@ -254,7 +254,7 @@ export function applyAttributes({ files, folders, newFolders }: Change, tree: Re
   const areNew = new Set(newFolders);
   for (const { path, mode, mtimeUs } of folders.filter((each) => tree.isFolder(each.path)).reverse()) {
     // A new folder keeps what it has inherited, such as the setgid bit.
-    const limited = mode !== undefined && areNew.has(path) ? Number(tree.look(path)?.mode) & (mode | 0o7000) : mode;
+    const limited = mode !== undefined && areNew.has(path) ? Number(tree.lstat(path)?.mode) & (mode | 0o7000) : mode;
     if (!setAttributes(tree.at(path), { mode: limited, mtimeUs })) refused.push(path);
   }
   return refused;

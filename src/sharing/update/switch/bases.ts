@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { look } from '../../../peer/disk/real-tree.ts';
+import { lstat } from '../../../peer/disk/real-tree.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
@@ -76,7 +76,7 @@ export class Bases {
   }
 
   #names(): string[] {
-    return look(this.#folder) ? readdirSync(this.#folder) : [];
+    return lstat(this.#folder) ? readdirSync(this.#folder) : [];
   }
 }
 

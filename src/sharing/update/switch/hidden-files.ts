@@ -1,9 +1,9 @@
-// Looks at what updates keep for a place besides its live folder. It changes nothing and takes no lock.
+// Inspects what updates keep for a place besides its live folder. It changes nothing and takes no lock.
 
 import { join, relative, sep } from 'node:path';
 import { type FileOnDisk, filesBelow } from '../../../peer/disk/files-below.ts';
 import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../../../peer/disk/place.ts';
-import { look } from '../../../peer/disk/real-tree.ts';
+import { lstat } from '../../../peer/disk/real-tree.ts';
 import { isPeersEntry, knownEntries, type Marks } from '../work-folders/hidden-tree.ts';
 import { asBytes } from '../work-folders/raw-names.ts';
 import { EDITED_MARK } from '../work-folders/stamps.ts';
@@ -24,7 +24,7 @@ export interface HiddenFiles {
 /** @param edited see `VersionFolders.disown` */
 export function hiddenFilesOf(place: Place, edited: readonly string[]): HiddenFiles {
   const { beside, inside } = workFoldersOf(place);
-  const disks = look(beside) || look(inside) ? new WorkDisks(place) : undefined;
+  const disks = lstat(beside) || lstat(inside) ? new WorkDisks(place) : undefined;
   const main = disks?.main ?? beside;
   const atomic = join(place.folder, hiddenName(place, 'versions'));
   const found: HiddenFiles = {

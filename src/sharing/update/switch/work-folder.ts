@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import type { Place } from '../../../peer/disk/place.ts';
-import { look, RealTree, type SwitchCalls, syncEntries } from '../../../peer/disk/real-tree.ts';
+import { lstat, RealTree, type SwitchCalls, syncEntries } from '../../../peer/disk/real-tree.ts';
 import { replacedEnding } from '../../../peer/disk/replaced-names.ts';
 import { parentOf } from '../../../peer/disk/slashed-paths.ts';
 import { codeOf } from '../../../peer/disk/system-errors.ts';
@@ -114,13 +114,13 @@ export class WorkFolder {
   }
 
   get hasGivenUpPrevious(): boolean {
-    return look(join(this.path, 'previous', GIVEN_UP)) !== undefined;
+    return lstat(join(this.path, 'previous', GIVEN_UP)) !== undefined;
   }
 
   /** Returns undefined if there is none. @throws {UpdateError} BAD_WORK_FOLDER */
   async previous(): Promise<PreviousVersion | undefined> {
     const path = this.#previousRecord;
-    return look(path) && (await readPrevious(path));
+    return lstat(path) && (await readPrevious(path));
   }
 
   /**
@@ -134,7 +134,7 @@ export class WorkFolder {
     const mustStay = isAtomic ? this.hasJournal : previous?.at !== undefined;
     if (mustStay || marks.length === 0) return;
     const record = this.#previousRecord;
-    if (look(record)) renamePatientlySync(record, join(dirname(record), GIVEN_UP));
+    if (lstat(record)) renamePatientlySync(record, join(dirname(record), GIVEN_UP));
     if (isAtomic) this.versions.dropOthers(this.#kept, () => false);
     else for (const work of this.disks.all) this.#dissolveFiles(join(work, 'previous'), marks);
   }
@@ -155,10 +155,10 @@ export class WorkFolder {
   changeHiddenMarks(change: ChangeMark): void {
     const record = this.#previousRecord;
     this.versions.changeHiddenMarks(change);
-    if (this.versions.shown !== undefined || !look(record)) return;
+    if (this.versions.shown !== undefined || !lstat(record)) return;
     const trees = this.disks.all.map((work) => new RealTree(join(work, 'previous', 'files')));
     const newMark = (path: string, mark: string): string =>
-      changedMark(trees.find((tree) => tree.look(path)) ?? trees[0], { path }, mark, change);
+      changedMark(trees.find((tree) => tree.lstat(path)) ?? trees[0], { path }, mark, change);
     const changed = withNewMarks(readRetired(record), newMark);
     if (changed) writeRetired(record, changed);
   }
@@ -171,7 +171,7 @@ export class WorkFolder {
     this.changeHiddenMarks((mark, entry, file) => {
       const { path, version } = file;
       // The store judges the files of the shown version, and nobody has seen a later one.
-      const isJudged = version !== undefined && (version > shown || live.look(path)?.ino === entry.inode);
+      const isJudged = version !== undefined && (version > shown || live.lstat(path)?.ino === entry.inode);
       if (mark === entry.mark && !isJudged) files.push({ ...file, links: entry.links });
       return mark;
     });
@@ -184,7 +184,7 @@ export class WorkFolder {
     for (let number = 1; ; number++) {
       const ending = replacedEnding(unixMs, number);
       const path = join(dirname(this.path), withEnding(this.#place.savedAs, ending, !isFolder));
-      if (!look(path)) return relative(this.#place.folder, path).replaceAll(sep, '/');
+      if (!lstat(path)) return relative(this.#place.folder, path).replaceAll(sep, '/');
     }
   }
 
@@ -226,14 +226,14 @@ export class WorkFolder {
   close(): void {
     const phase = phaseOf(this.path);
     // The next update needs the bases of the present version too, which only the journal names.
-    if (phase && look(this.#previousRecord)) this.bases.keepOnly([this.#previousRecord, journalOf(this.path, phase)]);
+    if (phase && lstat(this.#previousRecord)) this.bases.keepOnly([this.#previousRecord, journalOf(this.path, phase)]);
     this.#deleteJournal();
     this.#kept.clear();
   }
 
   /** Deletes all bases unless a previous version needs some. There must be no journal. */
   dropUnusedBases(): void {
-    if (!look(this.#previousRecord)) this.bases.keepOnly([]);
+    if (!lstat(this.#previousRecord)) this.bases.keepOnly([]);
   }
 
   /** Deletes what was prepared for a switch that has no journal. */
@@ -296,7 +296,7 @@ export class WorkFolder {
     if (shown !== undefined) this.versions.show(shown, this.#kept);
     const marks = isRepair ? retiredBy(change) : previousMarks(this.path);
     // The main one comes last, because it has the marks of all.
-    for (const work of this.disks.all.filter((each) => look(join(each, 'retired')))) {
+    for (const work of this.disks.all.filter((each) => lstat(join(each, 'retired')))) {
       if (keptIn !== undefined) {
         this.#reveal(join(work, 'retired', 'files', this.#place.savedAs), keptIn);
         this.#replaced.record(keptIn, retiredBy(change));
@@ -318,7 +318,7 @@ export class WorkFolder {
 
   /** The folder is private, because the files may have been in one that is. */
   #reveal(retired: string, path: string): void {
-    const there = look(retired);
+    const there = lstat(retired);
     const live = this.#live();
     if (!there) return;
     if (there.isDirectory()) this.#kept.makeFolder(live, path, PRIVATE_FOLDER);
@@ -360,12 +360,12 @@ export class WorkFolder {
 
 /** Returns undefined if no switch is under way. @param work the main work folder */
 export function phaseOf(work: string): Phase | undefined {
-  return PHASES.find((phase) => look(journalOf(work, phase)));
+  return PHASES.find((phase) => lstat(journalOf(work, phase)));
 }
 
 /** Returns the entries of the previous version. @param work the main work folder */
 export function previousMarks(work: string): Marks {
-  const record = [GIVEN_UP, 'version.json'].map((name) => join(work, 'previous', name)).find((path) => look(path));
+  const record = [GIVEN_UP, 'version.json'].map((name) => join(work, 'previous', name)).find((path) => lstat(path));
   return record ? readRetired(record) : [];
 }
 

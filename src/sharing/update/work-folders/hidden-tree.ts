@@ -1,7 +1,7 @@
 import type { BigIntStats } from 'node:fs';
 import { dirname, posix } from 'node:path';
 import { isDeletedName } from '../../../peer/disk/deleted-names.ts';
-import { FOLDER_MARK, look, unlock, whileWritable } from '../../../peer/disk/real-tree.ts';
+import { FOLDER_MARK, lstat, unlock, whileWritable } from '../../../peer/disk/real-tree.ts';
 import { withParents } from '../../../peer/disk/slashed-paths.ts';
 import { codeOf } from '../../../peer/disk/system-errors.ts';
 import { hasCacheName, isCacheFolder } from './cache-names.ts';
@@ -15,7 +15,7 @@ import { Trash } from './trash.ts';
 /** The entries that this peer put into a tree: their paths and their `markOf`, which may have a stamp (stamps.ts). */
 export type Marks = readonly (readonly [path: string, mark: string])[];
 
-/** What a tree held when this peer last looked: `markOf` by '/' and the path inside it, as bytes. */
+/** What a tree held when this peer last listed it: `markOf` by '/' and the path inside it, as bytes. */
 export type KnownEntries = ReadonlyMap<string, string>;
 
 /** An entry that this peer did not put there, or that has changed since. */
@@ -51,7 +51,7 @@ export function isPeersEntry(known: KnownEntries, inside: string, path: string |
 export function deleteTree(top: string): void {
   const trash = new Trash(dirname(top));
   const remove = (path: string) => {
-    const stats = look(raw(path));
+    const stats = lstat(raw(path));
     if (!stats || isDeletedName(posix.basename(path))) return;
     if (!stats.isDirectory()) return trash.removeFile(path);
     unlock(raw(path), stats);
@@ -76,7 +76,7 @@ export function dissolveTree(
   const base = asBytes(top);
   const dissolve = (inside: string) => {
     const from = raw(base + inside);
-    const stats = look(from);
+    const stats = lstat(from);
     if (!stats || isDeletedName(posix.basename(inside))) return;
     if (!isPeersEntry(known, inside, from, stats)) {
       const why = known.has(inside) ? 'edited' : 'added';
@@ -84,7 +84,7 @@ export function dissolveTree(
       // A folder gets another parent only if it may be written to.
       if (stats.isDirectory()) unlock(from, stats);
       whileWritable(raw(base + inside.slice(0, inside.lastIndexOf('/'))), () => rescue(stranger));
-      if (!look(from)?.isDirectory()) return;
+      if (!lstat(from)?.isDirectory()) return;
     }
     if (!stats.isDirectory()) return trash?.removeFile(base + inside);
     if (trash) unlock(from, stats);

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { companionsOf } from '../../../peer/disk/databases/database-files.ts';
-import { look, type RealTree, whileUnlocked } from '../../../peer/disk/real-tree.ts';
+import { lstat, type RealTree, whileUnlocked } from '../../../peer/disk/real-tree.ts';
 import { parentOf } from '../../../peer/disk/slashed-paths.ts';
 import { orNothing } from '../../../peer/disk/system-errors.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
@@ -37,7 +37,7 @@ export class KeptFiles {
 
   /** Gives an entry a free name that says whose it is, such as `task (edited).txt` or `notes (yours 2)`. */
   keep(tree: RealTree, { path, why, from = tree.at(path), near = path, reserved }: Conflict): void {
-    const isFolder = look(from)?.isDirectory();
+    const isFolder = lstat(from)?.isDirectory();
     this.makeFolder(tree, parentOf(near));
     this.#move(tree, from, { path, why, keptAs: freeName(tree, { path: near, why, reserved }, isFolder) });
     if (isFolder) tree.forget();
@@ -46,9 +46,9 @@ export class KeptFiles {
   /** Renames a database and its companions, so that they still belong together. Any of them may be missing. */
   keepDatabase(tree: RealTree, conflict: Pick<Conflict, 'path' | 'why' | 'reserved'>): void {
     const { path, why } = conflict;
-    const isFile = (each: string) => orNothing(() => tree.look(each))?.isFile() === true;
+    const isFile = (each: string) => orNothing(() => tree.lstat(each))?.isFile() === true;
     const members = [path, ...companionsOf(path)].filter(isFile);
-    const isFree = (name: string) => members.every((each) => !tree.look(name + each.slice(path.length)));
+    const isFree = (name: string) => members.every((each) => !tree.lstat(name + each.slice(path.length)));
     // An interrupted run may have renamed only the database.
     const begun = this.list(tree).findLast((each) => each.path === path && isFree(each.keptAs));
     const name = begun?.keptAs ?? freeName(tree, conflict);
@@ -70,12 +70,12 @@ export class KeptFiles {
 
   /** Returns those that still have their new names. */
   list(tree: RealTree): KeptFile[] {
-    const text = look(this.#list) ? readFileSync(this.#list, 'utf8') : '';
+    const text = lstat(this.#list) ? readFileSync(this.#list, 'utf8') : '';
     const byName = new Map<string, KeptFile>();
     for (const [, why, from, to] of text.matchAll(/^(edited|added) (\S+) (\S+) \.$/gm)) {
       const path = decodeURIComponent(from);
       const keptAs = decodeURIComponent(to);
-      if (tree.look(keptAs)) byName.set(keptAs, { path, keptAs, why: why as KeptFile['why'] });
+      if (tree.lstat(keptAs)) byName.set(keptAs, { path, keptAs, why: why as KeptFile['why'] });
     }
     return [...byName.values()];
   }
@@ -92,7 +92,7 @@ function freeName(tree: RealTree, { path, why, reserved }: Conflict, isFolder = 
   for (let number = 1; ; number++) {
     const ending = ` (${why === 'edited' ? 'edited' : 'yours'}${number > 1 ? ` ${number}` : ''})`;
     const name = path.slice(0, start) + withEnding(path.slice(start), ending, !isFolder);
-    const hasCompanion = companionsOf(name).some((each) => reserved?.has(each) || orNothing(() => tree.look(each)));
-    if (!reserved?.has(name) && !tree.look(name) && !hasCompanion) return name;
+    const hasCompanion = companionsOf(name).some((each) => reserved?.has(each) || orNothing(() => tree.lstat(each)));
+    if (!reserved?.has(name) && !tree.lstat(name) && !hasCompanion) return name;
   }
 }

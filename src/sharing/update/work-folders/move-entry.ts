@@ -8,7 +8,7 @@ import {
   rmdirSync,
   symlinkSync,
 } from 'node:fs';
-import { attributesOf, look, setAttributes, syncEntries, unlock } from '../../../peer/disk/real-tree.ts';
+import { attributesOf, lstat, setAttributes, syncEntries, unlock } from '../../../peer/disk/real-tree.ts';
 import { codeOf } from '../../../peer/disk/system-errors.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
@@ -22,7 +22,7 @@ import { asBytes, namesIn, raw } from './raw-names.ts';
  */
 export function moveEntry(from: string | Buffer, to: string | Buffer): void {
   const stats = lstatSync(from, { bigint: true });
-  const merges = stats.isDirectory() && look(to)?.isDirectory();
+  const merges = stats.isDirectory() && lstat(to)?.isDirectory();
   if (!merges && tryRename(from, to, stats)) return;
   if (!stats.isDirectory()) {
     copyEntry(from, to);

@@ -62,6 +62,6 @@ export const dropStamp: ChangeMark = (mark, entry) => (hasMark(entry, mark) ? en
 
 /** Returns the new mark of a path. Anything but a file keeps its mark. */
 export function changedMark(tree: RealTree, file: HiddenFile, mark: string, change: ChangeMark): string {
-  const stats = tree.look(file.path);
+  const stats = tree.lstat(file.path);
   return stats?.isFile() ? change(mark, markedEntry(tree.at(file.path), stats), file) : mark;
 }

@@ -3,7 +3,7 @@
 
 import { rmdirSync, unlinkSync } from 'node:fs';
 import { isDeletedName } from '../../../peer/disk/deleted-names.ts';
-import { look, unlock } from '../../../peer/disk/real-tree.ts';
+import { lstat, unlock } from '../../../peer/disk/real-tree.ts';
 import { codeOf, orNothing } from '../../../peer/disk/system-errors.ts';
 import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import { isOnSmbShare } from '../../../runtime/files/smb-share.ts';
@@ -60,7 +60,7 @@ export class Trash {
 /** Deletes a tree, except for the entries that the disk keeps. @param path as bytes */
 export function deleteWhatIsPossible(path: string): void {
   orNothing(() => {
-    const stats = look(raw(path));
+    const stats = lstat(raw(path));
     if (!stats?.isDirectory()) return unlinkSync(raw(path));
     unlock(raw(path), stats);
     for (const name of namesIn(path)) deleteWhatIsPossible(`${path}/${name}`);

@@ -16,7 +16,7 @@ import { hiddenName, type Place, pathOfPlace } from '../../../peer/disk/place.ts
 import {
   FOLDER_MARK,
   isSameEntry,
-  look,
+  lstat,
   markOf,
   RealTree,
   type SwitchCalls,
@@ -64,7 +64,7 @@ export class VersionFolders {
   /** The number of the version that the link leads to; undefined if the path is no such link. */
   get shown(): number | undefined {
     const link = pathOfPlace(this.#place);
-    const target = look(link)?.isSymbolicLink() ? readlinkSync(link) : '';
+    const target = lstat(link)?.isSymbolicLink() ? readlinkSync(link) : '';
     const number = target.split(/[\\/]/)[1] ?? '';
     return NUMBER.test(number) && join(this.targetOf(Number(number))) === join(target) ? Number(number) : undefined;
   }
@@ -83,7 +83,7 @@ export class VersionFolders {
   requirePossible(): void {
     const path = pathOfPlace(this.#place);
     if (this.shown !== undefined) return;
-    if (look(path))
+    if (lstat(path))
       throw new FileError(
         'FOLDER_EXISTS',
         path,
@@ -121,7 +121,7 @@ export class VersionFolders {
       return [path, markOf(from, stats)];
     });
     for (const { path, mode = 0o777, mtimeUs } of folders.toReversed()) {
-      const created = Number(look(tree.at(path))!.mode);
+      const created = Number(lstat(tree.at(path))!.mode);
       setAttributes(tree.at(path), { mode: created & (mode | 0o7000) & ~0o222, mtimeUs });
     }
     replaceFileSync(
@@ -135,7 +135,7 @@ export class VersionFolders {
   /** Returns the entries that a version was built with. */
   marksOf(number: number): Marks | undefined {
     const path = this.marksFile(number);
-    return look(path) && JSON.parse(readFileSync(path, 'utf8'));
+    return lstat(path) && JSON.parse(readFileSync(path, 'utf8'));
   }
 
   /** Takes note of files in the shown version that the user has edited, even if their marks do not tell. */
@@ -166,7 +166,7 @@ export class VersionFolders {
     const next = join(this.#path, 'link');
     removeFile(next);
     symlinkSync(this.targetOf(number), next);
-    if (look(link) && this.shown === undefined)
+    if (lstat(link) && this.shown === undefined)
       kept.keep(new RealTree(this.#place.folder), { path: this.#place.savedAs, why: 'added' });
     renamePatientlySync(next, link);
     syncFolder(this.#place.folder);
@@ -176,7 +176,7 @@ export class VersionFolders {
   dropUnfinished(): void {
     const { shown } = this;
     for (const number of this.numbers())
-      if (number !== shown && !look(this.marksFile(number))) deleteTree(this.folderOf(number));
+      if (number !== shown && !lstat(this.marksFile(number))) deleteTree(this.folderOf(number));
   }
 
   /**
@@ -193,7 +193,7 @@ export class VersionFolders {
     for (const number of this.numbers().filter((each) => each !== shown)) {
       const rescue = ({ from, path, why, stats }: Stranger) => {
         // The shown version shares only files with the published bytes.
-        if (isSameEntry(stats, live.look(path))) return stays(number) ? undefined : removeFile(from);
+        if (isSameEntry(stats, live.lstat(path))) return stays(number) ? undefined : removeFile(from);
         const slash = path.indexOf('/');
         if (slash >= 0) kept.makeFolder(beside, yours, PRIVATE_FOLDER);
         kept.keep(beside, { from, path, why, near: slash < 0 ? path : yours + path.slice(slash) });
@@ -218,7 +218,7 @@ export class VersionFolders {
   }
 
   numbers(): number[] {
-    if (!look(this.#path)) return [];
+    if (!lstat(this.#path)) return [];
     openOwnFolder(this.#path, 0o777);
     return readdirSync(this.#path)
       .filter((name) => NUMBER.test(name))

@@ -16,7 +16,7 @@ import { isMountPoint, mountTable } from '../../../peer/disk/mount-points.ts';
 import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../../../peer/disk/place.ts';
 import {
   attributesOf,
-  look,
+  lstat,
   OWNER_BITS,
   RealTree,
   setAttributes,
@@ -42,14 +42,14 @@ const CREATING = 'creating';
 export function mainWorkFolder(place: Place): string {
   const { beside, inside } = workFoldersOf(place);
   const top = pathOfPlace(place);
-  if (look(beside) || !look(top)?.isDirectory()) return beside;
-  return look(inside) || isMountPoint(realpathSync(top)) || !isWritable(place.folder) ? inside : beside;
+  if (lstat(beside) || !lstat(top)?.isDirectory()) return beside;
+  return lstat(inside) || isMountPoint(realpathSync(top)) || !isWritable(place.folder) ? inside : beside;
 }
 
 /** Refuses a place that no update could change. @throws {FileError} */
 export function requireRenamable(place: Place): void {
   const path = pathOfPlace(place);
-  const top = look(path);
+  const top = lstat(path);
   if (top?.isSymbolicLink()) throw leadsElsewhere(path);
   if (!top || top.isDirectory()) return;
   if (isMountPoint(realpathSync(path))) throw mountedError(path);
@@ -63,11 +63,11 @@ export function requireRenamable(place: Place): void {
  * @throws {FileError}
  */
 export function openOwnFolder(folder: string, mode: number): void {
-  const there = look(folder);
+  const there = lstat(folder);
   if (!there) return void mkdirSync(folder, { mode });
   const user = BigInt(process.geteuid?.() ?? there.uid);
   // Some disks give all files to the user who mounted them.
-  if (there.isDirectory() && [user, look(realpathSync(dirname(folder)))!.uid].includes(there.uid)) return;
+  if (there.isDirectory() && [user, lstat(realpathSync(dirname(folder)))!.uid].includes(there.uid)) return;
   throw Object.assign(new Error(`${folder} is not a folder of this user; move it away`), { code: 'BAD_WORK_FOLDER' });
 }
 
@@ -98,7 +98,7 @@ export class WorkDisks {
 
   /** Those that exist, the main one last. */
   get all(): string[] {
-    const others = this.#listed().filter((disk) => this.#live.look(this.#pathOn(disk))?.isDirectory());
+    const others = this.#listed().filter((disk) => this.#live.lstat(this.#pathOn(disk))?.isDirectory());
     return [...others.map((disk) => this.#live.at(this.#pathOn(disk))), this.main];
   }
 
@@ -111,7 +111,7 @@ export class WorkDisks {
     if (!isHome && !(this.#live.isFolder(folder) && this.#isMounted(folder))) work = this.folderFor(folder);
     else {
       work = isHome ? this.main : this.#openOn(folder);
-      if (!look(join(work, 'staged'))) mkdirSync(join(work, 'staged'));
+      if (!lstat(join(work, 'staged'))) mkdirSync(join(work, 'staged'));
     }
     this.#byFolder.set(folder, work);
     return work;
@@ -153,13 +153,13 @@ export class WorkDisks {
   tidy(): void {
     this.#removeStranded();
     const note = join(this.main, CREATING);
-    if (!look(note)) return;
+    if (!lstat(note)) return;
     const [, digits, folder] = (this.#creating === undefined && /^(\d+) (.*)$/s.exec(readFileSync(note, 'utf8'))) || [];
     if (folder !== undefined && this.#live.isFolder(folder)) {
       const at = this.#live.at(folder);
       const mode = Number(digits);
       removeFile(join(at, hiddenName(this.#place, 'new')));
-      if (folder !== '' && attributesOf(look(at)!).mode === (mode | OWNER_BITS)) setAttributes(at, { mode });
+      if (folder !== '' && attributesOf(lstat(at)!).mode === (mode | OWNER_BITS)) setAttributes(at, { mode });
     }
     // The note is not synced, because that would cost a sync for each folder. So a power cut may have falsified it.
     if (this.#creating === undefined) this.#removeLeftovers();
@@ -209,7 +209,7 @@ export class WorkDisks {
       try {
         if (this.#live.isFolder(folder)) accessSync(this.#live.at(folder), constants.W_OK | constants.X_OK);
       } catch (error) {
-        const mayUnlock = folder !== '' && Number(this.#live.look(folder)?.uid) === process.geteuid?.();
+        const mayUnlock = folder !== '' && Number(this.#live.lstat(folder)?.uid) === process.geteuid?.();
         if (codeOf(error) !== 'EACCES' || !mayUnlock) throw error;
       }
     }
@@ -218,7 +218,7 @@ export class WorkDisks {
   /** Deletes one of `all`, if it holds nothing but files with these names. */
   removeIfEmpty(work: string, leftOver: readonly string[]): void {
     // Its disk may be away.
-    if (!look(work)) return;
+    if (!lstat(work)) return;
     const names = readdirSync(work);
     const isSpare = (name: string) => leftOver.includes(name) || (name === DISKS && this.all.length === 1);
     if (!names.every(isSpare)) return;
@@ -228,7 +228,7 @@ export class WorkDisks {
     else if (isWritable(this.#place.folder)) rmdirSync(work);
   }
 
-  /** Looks at the folders and mounts again from now on. */
+  /** Inspects the folders and mounts again from now on. */
   forget(): void {
     this.#live.forget();
     this.#byFolder.clear();
@@ -244,7 +244,7 @@ export class WorkDisks {
   }
 
   #open(folder: string, work: string): void {
-    if (look(work)) openOwnFolder(work, PRIVATE_FOLDER);
+    if (lstat(work)) openOwnFolder(work, PRIVATE_FOLDER);
     else whileUnlocked(this.#live, folder, () => openOwnFolder(work, PRIVATE_FOLDER));
   }
 
@@ -254,7 +254,7 @@ export class WorkDisks {
 
   #listed(): string[] {
     const list = join(this.main, DISKS);
-    return look(list) ? JSON.parse(readFileSync(list, 'utf8')) : [];
+    return lstat(list) ? JSON.parse(readFileSync(list, 'utf8')) : [];
   }
 
   #isMounted(folder: string): boolean {

@@ -58,7 +58,7 @@ export class TestPlace {
     this.#calls = calls;
     const { metainfo, info } = testManifest({ nothing: 'x' }, { name: 'lesson' });
     const unknown = { manifest: undefined, manifestHash: undefined, version: undefined, unwanted: undefined };
-    const files = { chunks: [], stamps: [], made: [], madeFolder: undefined, isApplied: false };
+    const files = { pieceOffsets: [], stamps: [], made: [], madeFolder: undefined, isApplied: false };
     this.record = { sha1: formatInfoHash(info.infoHash), metainfo, renamed: new Map(), ...unknown, ...files };
   }
 
@@ -74,12 +74,12 @@ export class TestPlace {
       const opened = await locked.open(this.liveRecord(), { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const have = Bitfield.fromWire(opened.have, info.pieceCount);
-      const doubtful = Bitfield.fromWire(opened.doubtful, info.pieceCount);
+      const unverified = Bitfield.fromWire(opened.unverified, info.pieceCount);
       const spared = new Set(this.style.onEdit === 'keep' ? locked.userModified().pieces : []);
-      this.work = { hashed: doubtful.count, fetched: 0 };
+      this.work = { hashed: unverified.count, fetched: 0 };
       for (let pieces = [...Bitfield.full(info.pieceCount)].filter((piece) => !have.has(piece)); ;) {
         for (const piece of pieces) {
-          if (doubtful.has(piece) && locked.check(piece)) continue;
+          if (unverified.has(piece) && locked.check(piece)) continue;
           if (spared.delete(piece)) continue;
           this.work.fetched++;
           await locked.write(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
@@ -96,7 +96,7 @@ export class TestPlace {
   stage(
     { info, metainfo, data }: TestTree,
     pieces: Iterable<number> = Bitfield.full(info.pieceCount),
-    look = (_: LockedPlace) => {},
+    inspect = (_: LockedPlace) => {},
   ): Promise<void> {
     return this.#locked(async (locked) => {
       await locked.open(this.liveRecord(), {
@@ -105,7 +105,7 @@ export class TestPlace {
         manifest: undefined,
         unwanted: undefined,
       });
-      look(locked);
+      inspect(locked);
       for (const piece of pieces)
         await locked.write(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
     });
@@ -168,7 +168,7 @@ export class TestPlace {
       ...record,
       ...this.#entriesOf(record),
       isApplied: true,
-      chunks: record.isProven ? record.chunks : [],
+      pieceOffsets: record.isProven ? record.pieceOffsets : [],
     };
     this.kept.push(...kept);
     locked.handedOver();

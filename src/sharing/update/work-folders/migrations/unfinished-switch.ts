@@ -1,6 +1,6 @@
 import { unlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { attributesOf, isSameEntry, look, markOf, RealTree } from '../../../../peer/disk/real-tree.ts';
+import { attributesOf, isSameEntry, lstat, markOf, RealTree } from '../../../../peer/disk/real-tree.ts';
 import { parentOf } from '../../../../peer/disk/slashed-paths.ts';
 import { renamePatientlySync } from '../../../../runtime/files/rename-patiently.ts';
 import { deleteTree, dissolveTree, type Stranger } from '../hidden-tree.ts';
@@ -25,7 +25,7 @@ export interface StandIn {
 /** Returns the real folder if it is the hidden one of the twins. The user may have worked in the stand-in for days, so that stays. */
 export function hiddenRealFolder(work: string, { root, inode }: StandIn): RealTree | undefined {
   const hidden = join(work, 'stand-in');
-  return String(look(hidden)?.ino) === inode ? new RealTree(hidden, root) : undefined;
+  return String(lstat(hidden)?.ino) === inode ? new RealTree(hidden, root) : undefined;
 }
 
 /** Deletes the hidden one of the twins. What the user has saved in it moves to the other. */
@@ -34,9 +34,9 @@ export function dissolveStandIn(work: string, standIn: StandIn, live: RealTree, 
   const rescue = ({ from, inside, stats, why }: Stranger) => {
     const [path, to] = [standIn.root + raw(inside).toString(), raw(asBytes(live.at(standIn.root)) + inside)];
     if (stats.isDirectory()) return kept.makeFolder(live, path, attributesOf(stats).mode | 0o700);
-    if (stats.nlink > 1 && isSameEntry(stats, look(to))) return unlinkSync(from);
+    if (stats.nlink > 1 && isSameEntry(stats, lstat(to))) return unlinkSync(from);
     kept.makeFolder(live, parentOf(path));
-    const there = look(to);
+    const there = lstat(to);
     if (!there || (!there.isDirectory() && markOf(to, there) === known.get(inside))) renamePatientlySync(from, to);
     else kept.keep(live, { from, path, why });
   };
@@ -52,9 +52,9 @@ export function deleteStandIn(work: string): void {
 export function bringToTheirDisks(arriving: readonly { path: string; staged: string }[], disks: WorkDisks): void {
   for (const { path, staged } of arriving) {
     const [from, to] = [join(disks.main, 'staged', staged), disks.stagedPath(path, staged)];
-    if (from === to || !look(from)) continue;
+    if (from === to || !lstat(from)) continue;
     const secondName = join(disks.main, 'retired', 'files', path);
-    if (isSameEntry(look(from), look(secondName))) unlinkSync(secondName);
+    if (isSameEntry(lstat(from), lstat(secondName))) unlinkSync(secondName);
     moveEntry(from, to);
   }
 }

@@ -7,11 +7,17 @@ import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { type ContentInfo, parseMetainfo } from '../../bittorrent/metainfo.ts';
 import type { RenamedPaths } from '../disk/disk-names.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
-import type { Content } from './database.ts';
 
 /** A `ContentInfo` in a message. */
 export interface PassedInfo extends Omit<ContentInfo, 'files'> {
   readonly files: FileColumns;
+}
+
+interface StoredTorrent {
+  readonly sha1: string;
+  readonly metainfo: Uint8Array;
+  readonly savedAs?: string;
+  readonly renamed?: RenamedPaths;
 }
 
 export function passInfo(info: ContentInfo): PassedInfo {
@@ -36,7 +42,7 @@ export function takeInfo(passed: PassedInfo): ContentInfo {
  * Parses the torrent of a content that is not open. Its sha1 is known, and loading `node:crypto` would add 5 to 8 ms to
  * the start of a thread.
  */
-export function storedInfo({ sha1, metainfo, savedAs, renamed }: Omit<Content, 'folder'>): ContentInfo {
+export function storedInfo({ sha1, metainfo, savedAs, renamed }: StoredTorrent): ContentInfo {
   return infoSavedAs(parseMetainfo(metainfo, () => parseInfoHash(sha1), LOCAL_PATHS).info, savedAs, renamed);
 }
 

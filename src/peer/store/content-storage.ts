@@ -1,9 +1,7 @@
 import type { Bitfield } from '../base/bitfield.ts';
-import type { PieceSpan } from '../base/needed-bytes.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
 import type { Place } from '../disk/place.ts';
-import type { ChunkFindings, Sought } from './reuse/earlier-messages.ts';
-import type { EarlierPart } from './reuse/recipes.ts';
+import type { ExternalBytes } from './reuse/earlier-versions.ts';
 import type { ArrivedPiece, ClaimChoices, ClaimedFiles, ContentToOpen, OpenContent } from './storage-messages.ts';
 
 /**
@@ -97,20 +95,11 @@ export interface ContentStorage {
 
 /**
  * Keeps a content outside its place, while `peer.db` has only the content that it will replace. `finish` switches the
- * two, and ends with `PlacedContent.takeOver`. Its further calls offer local bytes to `EarlierVersions`, and may reject
- * from the switch on.
+ * two, and ends with `PlacedContent.takeOver`.
  */
-export interface ExternalStorage extends ContentStorage {
+export interface ExternalStorage extends ContentStorage, ExternalBytes {
   /** True while `finish` puts the files in place. */
   readonly isSwitching: boolean;
-  /** Returns what pieces seem to lack that have partly arrived for another torrent; undefined after the switch. */
-  gaps(): Promise<Map<number, PieceSpan> | undefined>;
-  /** Reads the other bytes of such a piece. @returns false if it cannot */
-  readUnverified(offset: number, into: Uint8Array): Promise<boolean>;
-  /** Searches the content that it replaces. */
-  searchReplaced(sought: Sought): Promise<ChunkFindings>;
-  /** Reads what `searchReplaced` has found. @returns the indexes of the parts that could not be read */
-  readReplaced(parts: readonly EarlierPart[], into: Uint8Array): Promise<number[]>;
 }
 
 /** How a higher layer plugs into the store; see `Storage.extend`. */

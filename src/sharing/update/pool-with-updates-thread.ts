@@ -1,4 +1,4 @@
-import type { PoolCalls } from '../../peer/store/pool/pool-calls.ts';
+import type { PoolCalls } from '../../peer/store/pool/thread-pool.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { answerCalls } from '../../runtime/threads/answer-calls.ts';
 import { extendedPoolCalls } from './pool-with-updates-calls.ts';

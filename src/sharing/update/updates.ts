@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import type { Place } from '../../peer/disk/place.ts';
 import type { ExternalStorage, StorageExtension } from '../../peer/store/content-storage.ts';
-import { type LeaseOf, leaseSupplied, poolOf } from '../../peer/store/pool/thread-pool.ts';
+import { type Lease, lease, poolOf, withLease } from '../../peer/store/pool/thread-pool.ts';
 import type { Storage } from '../../peer/store/storage.ts';
 import type { PlannedRemoval, Removal } from '../../peer/store/storage-messages.ts';
 import { Scope } from '../../runtime/scope.ts';
@@ -29,7 +29,7 @@ export class Updates implements StorageExtension {
 
   /** Refuses a place that no update could change. @param mounts must be mounted */
   async requireUpdatable(place: Place, isAtomic: boolean, mounts: readonly string[]): Promise<void> {
-    await this.#withThread('stage', ({ call }: LeaseOf<StageCalls>) => call('require', place, isAtomic, mounts));
+    await withLease(this.#scope, 'stage', ({ call }: Lease<StageCalls>) => call('require', place, isAtomic, mounts));
   }
 
   /**
@@ -38,7 +38,7 @@ export class Updates implements StorageExtension {
    */
   async stage(place: Place, retire: StageOptions['retire']): Promise<Stage> {
     const { clock, logger } = this.#scope;
-    const thread = leaseSupplied<StageCalls>(this.#scope, 'stage');
+    const thread = lease<StageCalls>(this.#scope, 'stage');
     const mounts = await thread.call('lock', place).catch((error) => {
       thread.release();
       throw error;
@@ -59,7 +59,7 @@ export class Updates implements StorageExtension {
    */
   async planRemoval(removal: Removal, endsUpdate: boolean): Promise<PlannedRemoval<UpdateFileKind>> {
     const { place } = removal;
-    const further = await this.#withThread('removal', async (thread: LeaseOf<RemovalCalls>) => {
+    const further = await withLease(this.#scope, 'removal', async (thread: Lease<RemovalCalls>) => {
       const shared = await this.#sharedReplaced(thread, place);
       const effects = await this.#storage.removalEffects(removal);
       return await thread.call('furtherFiles', place, { ...effects, endsUpdate, shared });
@@ -69,7 +69,7 @@ export class Updates implements StorageExtension {
 
   /** Deletes the files of `planRemoval` that are in folders such as `exam (replaced 2026-03-31)`. */
   async deleteReplaced(place: Place): Promise<void> {
-    await this.#withThread('removal', async (thread: LeaseOf<RemovalCalls>) => {
+    await withLease(this.#scope, 'removal', async (thread: Lease<RemovalCalls>) => {
       await thread.call('deleteReplaced', place, await this.#sharedReplaced(thread, place));
     });
   }
@@ -83,7 +83,7 @@ export class Updates implements StorageExtension {
 
   /** The version of `--atomic` is deleted later, when the rows that show its edits are gone. */
   async keepEdits(place: Place, edited: readonly string[]): Promise<void> {
-    await this.#withThread('removal', ({ call }: LeaseOf<RemovalCalls>) => call('disown', place, edited));
+    await withLease(this.#scope, 'removal', ({ call }: Lease<RemovalCalls>) => call('disown', place, edited));
   }
 
   async close(): Promise<void> {
@@ -92,19 +92,11 @@ export class Updates implements StorageExtension {
   }
 
   /** Returns the folders of replaced files in which the user has shared something. */
-  async #sharedReplaced(thread: LeaseOf<RemovalCalls>, place: Place): Promise<string[]> {
+  async #sharedReplaced(thread: Lease<RemovalCalls>, place: Place): Promise<string[]> {
     const shared: string[] = [];
     for (const path of await thread.call('replacedPaths', place)) {
       if (await this.#storage.hasSharesIn({ folder: dirname(path), savedAs: basename(path) })) shared.push(path);
     }
     return shared;
-  }
-
-  async #withThread<Calls, Result>(
-    kind: keyof typeof WORK,
-    work: (thread: LeaseOf<Calls>) => Promise<Result>,
-  ): Promise<Result> {
-    const thread = leaseSupplied<Calls>(this.#scope, kind);
-    return await work(thread).finally(thread.release);
   }
 }

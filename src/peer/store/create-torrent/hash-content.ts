@@ -13,7 +13,7 @@ import { ChunkList } from '../../base/manifest/chunk-list.ts';
 import type { ChunkColumns } from '../../base/manifest/manifest.ts';
 import { SourceError } from '../../disk/tree/source.ts';
 import { type Lease, lease, OWN_THREAD, poolOf } from '../pool/thread-pool.ts';
-import type { Batch, HashedFolder } from './hashing-calls.ts';
+import type { Batch, HashedFolder, HashingCalls } from './hashing-calls.ts';
 import type { TorrentPlan } from './torrent-plan.ts';
 
 /** Bytes that a thread hashes per request. */
@@ -25,7 +25,7 @@ export interface HashingOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-type Thread = Lease<'torrents'>;
+type Thread = Lease<HashingCalls>;
 
 /**
  * Fills in the piece hashes that `plan` lacks.
@@ -70,7 +70,7 @@ export async function hashContent(
   };
   const batches = Math.ceil((pieceCount - knownCount) / perBatch);
   const threadCount = Math.min(poolOf(scope).mostThreads, Math.ceil(batches / 2));
-  const threads = Array.from({ length: threadCount }, () => lease(scope, 'torrents', OWN_THREAD));
+  const threads = Array.from({ length: threadCount }, () => lease<HashingCalls>(scope, 'torrents', OWN_THREAD));
   // Each thread has two batches, so that it hashes one while the other waits to be joined.
   const working = threads.flatMap((thread) => [work(thread), work(thread)]);
   try {

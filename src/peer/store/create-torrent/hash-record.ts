@@ -1,6 +1,7 @@
 // A `Hashed` on the disk: its SHA-1, and then the value in V8's serialization format.
 
 import { hash } from 'node:crypto';
+import type * as V8 from 'node:v8';
 import { type FileColumns, newMemory } from '../../../bittorrent/files/file-columns.ts';
 import { FileTable } from '../../../bittorrent/files/file-table.ts';
 import type { FoundFiles } from '../../disk/tree/found-files.ts';
@@ -45,6 +46,6 @@ export function checkedValue<Value>(whole: Uint8Array): Value | undefined {
 }
 
 /** Loading it takes milliseconds, and many peers share nothing. */
-function v8(): typeof import('node:v8') {
+function v8(): typeof V8 {
   return process.getBuiltinModule('node:v8');
 }

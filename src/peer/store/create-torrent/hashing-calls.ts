@@ -105,3 +105,5 @@ async function open(files: DiskFiles, path: FilePath, length: number): Promise<O
 function resized(path: FilePath): SourceError {
   return new SourceError('CHANGED', `${path.join('/')} was resized or deleted`);
 }
+
+export type HashingCalls = ReturnType<typeof hashingCalls>;

@@ -20,6 +20,7 @@ import {
 } from '../../disk/tree/source.ts';
 import { withSpellingsOf } from '../../disk/tree/typed-patterns.ts';
 import { type Lease, OWN_THREAD, withLease } from '../pool/thread-pool.ts';
+import type { scanning } from './scanning-calls.ts';
 
 export { type FoundFile, listTooLong, type Source, SourceError } from '../../disk/tree/source.ts';
 
@@ -146,7 +147,7 @@ export async function isStillAsFound(
   const { table } = files;
   const whole = join(source.folder, source.name);
   const empty = table.where((index) => table.lengthOf(index) === 0).map((index) => table.insideOf(index));
-  const compare = (thread: Lease<'torrents'>) => thread.call('haveSameEntries', whole, folders, empty);
+  const compare = (thread: Lease<typeof scanning>) => thread.call('haveSameEntries', whole, folders, empty);
   if (folders.length > 0 && (await onThread(scope, compare))) return true;
   // Other changes of a file, such as of its time, need not affect its bytes.
   return areSameTables(table, (await findSource(whole, { ...choices, signal, scope })).files.table);
@@ -198,7 +199,7 @@ async function scan(
   for (const each of [signal, scope.signal]) each?.addEventListener('abort', cancel);
   try {
     const name = basename(resolve(request.path));
-    const call = (thread: Lease<'torrents'>) => thread.call('scan', request, name, { cancelled, found });
+    const call = (thread: Lease<typeof scanning>) => thread.call('scan', request, name, { cancelled, found });
     const { files, columns, ...scanned } = await onThread(scope, call);
     return { ...scanned, files: { ...files, table: new FileTable(columns) } };
   } finally {
@@ -207,7 +208,7 @@ async function scan(
   }
 }
 
-function onThread<Result>(scope: Scope, call: (thread: Lease<'torrents'>) => Promise<Result>): Promise<Result> {
+function onThread<Result>(scope: Scope, call: (thread: Lease<typeof scanning>) => Promise<Result>): Promise<Result> {
   return withLease(scope, 'torrents', call, OWN_THREAD).catch((cause: Error & { code: SourceErrorCode }) => {
     // The class of an error does not cross threads.
     throw new SourceError(cause.code, cause.message, { cause });

@@ -55,6 +55,8 @@ function hasRightBytes({ info, files, names }: OpenContent, piece: number): bool
   return sha1.digest().equals(hashOfPiece(info, piece));
 }
 
+export type PieceCalls = ReturnType<typeof pieceCalls>;
+
 export function pieceCalls(scope: Scope) {
   /** Contents with pieces to check on the disk, by their numbers. */
   const open = new Map<number, OpenContent>();

@@ -5,8 +5,8 @@ import { passInfo } from '../content-info.ts';
 import { hashOfPiece } from '../piece-hash.ts';
 import { type ArrivedPiece, type ContentLocation, notOpen, toStoreError } from '../storage-messages.ts';
 import { Batches } from './batches.ts';
-import type { PieceToVerify } from './piece-calls.ts';
-import { poolOf, type Spread, type Thread, withLease } from './thread-pool.ts';
+import type { PieceCalls, PieceToVerify } from './piece-calls.ts';
+import { type Lease, poolOf, type Spread, type Thread, withLease } from './thread-pool.ts';
 
 /**
  * Another thread costs time and memory, so several batches must wait first. One processor stays free to receive them.
@@ -28,7 +28,7 @@ export class PieceHashing {
   readonly #contents = new Map<string, CheckedContent>();
   readonly #scope: Scope;
   readonly #verifying = new Batches((pieces: PieceToVerify[]) =>
-    withLease(this.#scope, 'pieces', ({ call }) => call('verify', pieces), VERIFYING),
+    withLease(this.#scope, 'pieces', ({ call }: Lease<PieceCalls>) => call('verify', pieces), VERIFYING),
   );
 
   constructor(scope: Scope) {
@@ -57,7 +57,7 @@ export class PieceHashing {
     return await withLease(
       this.#scope,
       'pieces',
-      ({ thread, call }) => {
+      ({ thread, call }: Lease<PieceCalls>) => {
         // Most threads never check a piece. `check` reports errors.
         if (!threads.has(thread))
           call('openFiles', number, { ...content, info: passInfo(content.info) }).catch(() => threads.delete(thread));

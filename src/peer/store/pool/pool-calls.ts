@@ -1,4 +1,5 @@
 import type { Scope } from '../../../runtime/scope.ts';
+import type { PoolCalls } from './thread-pool.ts';
 
 const WORK = {
   pieces: async (scope: Scope) => (await import('./piece-calls.ts')).pieceCalls(scope),
@@ -9,16 +10,8 @@ const WORK = {
   earlier: async (scope: Scope) => (await import('../reuse/earlier-calls.ts')).earlierCalls(scope),
 };
 
-export type WorkKind = keyof typeof WORK;
-export type CallsOf<Kind extends WorkKind> = Awaited<ReturnType<(typeof WORK)[Kind]>>;
-
 /** By kind of work: loads its code, and returns its calls. */
 type Loaders = Readonly<Record<string, (scope: Scope) => Promise<object>>>;
-
-export interface PoolCalls {
-  load(kind: string): void;
-  run(kind: string, name: string, ...values: unknown[]): unknown;
-}
 
 /**
  * Returns what a thread of the pool offers. It loads the code for a kind of work when it first gets some.

@@ -5,7 +5,6 @@ import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import { toStoreError } from '../storage-messages.ts';
-import type { CallsOf, PoolCalls, WorkKind } from './pool-calls.ts';
 
 // The threads of a machine that hash, scan and reuse. A thread has one kind of work at a time, so that no piece
 // waits behind a scan or a slow disk. An idle one takes any kind, does not keep the process alive, and ends after a
@@ -20,6 +19,12 @@ export const IDLE_AFTER_TORRENT_MS = 500;
 /** Once a thread was needed again this soon after its end, torrents come in a series, and threads wait this long. */
 export const IDLE_IN_SERIES_MS = 5_000;
 
+/** What a thread of the pool offers. */
+export interface PoolCalls {
+  load(kind: string): void;
+  run(kind: string, name: string, ...values: unknown[]): unknown;
+}
+
 export interface WorkTraits {
   /** An idle thread takes no other work, because it keeps parsed torrents for the next version. */
   readonly keepsTorrents?: boolean;
@@ -33,10 +38,11 @@ export interface ThreadProgram {
   readonly kinds: Readonly<Record<string, WorkTraits>>;
 }
 
-const CLIENT_KINDS: Record<WorkKind, WorkTraits> = { pieces: {}, torrents: {}, earlier: { keepsTorrents: true } };
+/** `pool-calls.ts` has the code of each. */
+const CLIENT_KINDS = { pieces: {}, torrents: {}, earlier: { keepsTorrents: true } };
 
 /** The right to call a thread. The thread keeps its state at least until `release`. */
-export interface LeaseOf<Calls> {
+export interface Lease<Calls> {
   /** The same for all leases of one thread. */
   readonly thread: Thread;
   /** @throws {StoreError} */
@@ -47,8 +53,6 @@ export interface LeaseOf<Calls> {
   /** Calls under way still get their answers, and later ones fail. May be called more than once. */
   release(): void;
 }
-
-export type Lease<Kind extends WorkKind> = LeaseOf<CallsOf<Kind>>;
 
 /** Another thread joins the work when each one has `leases`, until there are `threads`. */
 export interface Spread {
@@ -72,13 +76,12 @@ export interface Thread {
   timer?: Timer;
 }
 
-/** Returns a lease that ends with the scope at the latest. @throws {StoreError} STORE_CLOSED if the scope is closed */
-export function lease<Kind extends WorkKind>(scope: Scope, kind: Kind, spread?: Spread): Lease<Kind> {
-  return leaseSupplied(scope, kind, spread);
-}
-
-/** The same for any kind of work, also one from `ThreadPool.extend`. */
-export function leaseSupplied<Calls>(scope: Scope, kind: string, spread = ONE_THREAD): LeaseOf<Calls> {
+/**
+ * Returns a lease that ends with the scope at the latest.
+ * @param kind a kind of work that has these `Calls`
+ * @throws {StoreError} STORE_CLOSED if the scope is closed
+ */
+export function lease<Calls>(scope: Scope, kind: string, spread = ONE_THREAD): Lease<Calls> {
   if (scope.isClosed) throw toStoreError();
   const pool = poolOf(scope);
   const thread = pool.choose(kind, spread);
@@ -108,13 +111,13 @@ export function leaseSupplied<Calls>(scope: Scope, kind: string, spread = ONE_TH
   };
 }
 
-export async function withLease<Kind extends WorkKind, Result>(
+export async function withLease<Calls, Result>(
   scope: Scope,
-  kind: Kind,
-  work: (lease: Lease<Kind>) => Promise<Result>,
+  kind: string,
+  work: (lease: Lease<Calls>) => Promise<Result>,
   spread?: Spread,
 ): Promise<Result> {
-  const taken = lease(scope, kind, spread);
+  const taken = lease<Calls>(scope, kind, spread);
   try {
     return await work(taken);
   } finally {
@@ -123,7 +126,7 @@ export async function withLease<Kind extends WorkKind, Result>(
 }
 
 /** Gets a thread ready for work that will come. That work reports a failure. */
-export function expectWork(scope: Scope, kind: WorkKind): void {
+export function expectWork(scope: Scope, kind: string): void {
   withLease(scope, kind, ({ thread }) => thread.calls.call('load', kind)).catch(() => {});
 }
 

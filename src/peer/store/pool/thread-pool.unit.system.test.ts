@@ -12,7 +12,6 @@ import { Recipes } from '../reuse/recipes.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { testContent } from '../testing/test-content.ts';
 import { PieceHashing } from './piece-hashing.ts';
-import type { WorkKind } from './pool-calls.ts';
 import {
   IDLE_AFTER_TORRENT_MS,
   IDLE_IN_SERIES_MS,
@@ -23,7 +22,7 @@ import {
   withLease,
 } from './thread-pool.ts';
 
-const threadFor = (scope: Scope, kind: WorkKind) => withLease(scope, kind, async ({ thread }) => thread);
+const threadFor = (scope: Scope, kind: string) => withLease(scope, kind, async ({ thread }) => thread);
 
 test('work spreads over as many threads as it may, and other work never shares them', () => {
   const scope = inProcessScope();
@@ -50,7 +49,7 @@ test('an idle thread takes other work', async () => {
 test('idle threads end, soon after a torrent unless more are expected, and leased ones stay', async () => {
   const clock = new TestClock();
   const scope = inProcessScope({ clock });
-  const outlasts = async (kind: WorkKind, ms: number) => {
+  const outlasts = async (kind: string, ms: number) => {
     const thread = await threadFor(scope, kind);
     clock.tick(ms);
     return thread === (await threadFor(scope, kind));

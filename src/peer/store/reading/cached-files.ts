@@ -2,6 +2,7 @@ import { fileSpans } from '../../../bittorrent/content-layout.ts';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
+import type * as CachedRead from '../../disk/linux-cached-read.ts';
 import { mustCloseAfterReading } from '../../disk/open-files.ts';
 import { readContent } from '../content-reader.ts';
 
@@ -10,7 +11,7 @@ import { PartNames } from '../part-names.ts';
 import type { ContentLocation } from '../storage-messages.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 
-let calls: typeof import('../../disk/linux-cached-read.ts') | undefined;
+let calls: typeof CachedRead | undefined;
 let loading: Promise<void> | undefined;
 
 /**

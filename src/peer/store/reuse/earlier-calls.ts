@@ -15,6 +15,8 @@ interface Reader {
   readonly scope: Scope;
 }
 
+export type EarlierCalls = ReturnType<typeof earlierCalls>;
+
 export function earlierCalls(scope: Scope) {
   const readers = new Map<number, Reader>();
   return {

@@ -1,6 +1,7 @@
 import type { ContentFile } from '../../../bittorrent/files/file-table.ts';
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import type * as Chunker from '../../base/manifest/chunker.ts';
 import { type ChunkSizes, chunkSizes } from '../../base/manifest/manifest.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { readContent } from '../../store/content-reader.ts';
@@ -135,7 +136,7 @@ export class EarlierFiles {
     file: ContentFile,
     window: Uint8Array,
     sizes: ChunkSizes,
-    { nextChunk, endOfZeros }: typeof import('../../base/manifest/chunker.ts'),
+    { nextChunk, endOfZeros }: typeof Chunker,
     visit: Visit,
   ): Generator<number, void> {
     let endsInZeros = false;

@@ -3,9 +3,10 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { inSlices } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/threads/thread-messages.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
-import type { ExternalStorage } from '../content-storage.ts';
+import type { PieceSpan } from '../../base/needed-bytes.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import { expectWork, type Lease, lease, poolOf } from '../pool/thread-pool.ts';
+import type { EarlierCalls } from './earlier-calls.ts';
 import { audienceOf, type ChunkFindings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import { type EarlierPart, LEFTOVERS, type Recipes } from './recipes.ts';
 import type { ChunkIndex } from './stored-index.ts';
@@ -19,6 +20,18 @@ const WORTH_SEARCHING_BYTES = 1024 * 1024;
 const MOST_CHUNKED_COPIES = 4;
 const LEAST_CHUNKED_BYTES = 256 * 1024 * 1024;
 
+/** The local bytes that an `ExternalStorage` offers. Its calls may reject from its switch on. */
+export interface ExternalBytes {
+  /** Returns what pieces seem to lack that have partly arrived for another torrent; undefined after the switch. */
+  gaps(): Promise<Map<number, PieceSpan> | undefined>;
+  /** Reads the other bytes of such a piece. @returns false if it cannot */
+  readUnverified(offset: number, into: Uint8Array): Promise<boolean>;
+  /** Searches the content that it replaces. */
+  searchReplaced(sought: Sought): Promise<ChunkFindings>;
+  /** Reads what `searchReplaced` has found. @returns the indexes of the parts that could not be read */
+  readReplaced(parts: readonly EarlierPart[], into: Uint8Array): Promise<number[]>;
+}
+
 export interface EarlierVersionsOptions {
   /** Of the download. Closing it has the effect of `forget`, and later searches find nothing. */
   readonly scope: Scope;
@@ -29,13 +42,13 @@ export interface EarlierVersionsOptions {
   /** Returns a new copy; undefined if the content was removed meanwhile. */
   readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
   /** If the download has one, `sha1s` has the version that it replaces. Bytes fetched for overtaken ones count too. */
-  readonly external?: ExternalStorage | undefined;
+  readonly external?: ExternalBytes | undefined;
 }
 
 /** What a thread keeps for one download. */
 interface Reader {
   readonly number: number;
-  readonly lease: Lease<'earlier'>;
+  readonly lease: Lease<EarlierCalls>;
 }
 
 /** The earlier versions of one download, as the network thread sees them. Its methods throw `StoreError`. */
@@ -113,7 +126,7 @@ export class EarlierVersions {
 
 function newReader(scope: Scope): Reader {
   const pool = poolOf(scope);
-  const reader = { number: pool.newNumber(), lease: lease(scope, 'earlier') };
+  const reader = { number: pool.newNumber(), lease: lease<EarlierCalls>(scope, 'earlier') };
   // A thread that has failed keeps nothing.
   scope.defer(() => pool.callIfRunning(reader.lease.thread, 'earlier', 'forget', reader.number).catch(() => {}));
   return reader;

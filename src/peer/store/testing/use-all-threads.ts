@@ -3,6 +3,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { isMainThread } from 'node:worker_threads';
 import { tableOf } from '../../../bittorrent/files/table-builder.ts';
+import type { HashingCalls } from '../create-torrent/hashing-calls.ts';
 
 // A program for test/peer/address-space.test.ts. It runs as many threads at the same time as a peer on a large machine
 // can.
@@ -28,7 +29,7 @@ if (isMainThread) {
   const folder = { columns, folder: '.', follows: undefined, pieceLength: bytes, chunkScale: MAX_CHUNK_SCALE };
   const batch = { firstFile: 0, start: 0, bytes, needsChunks: Uint8Array.of(1) };
   for (let count = OWN_THREAD.threads(mostThreads); count > 0; count--) {
-    await lease(scope, 'torrents', OWN_THREAD).call('hash', folder, batch);
+    await lease<HashingCalls>(scope, 'torrents', OWN_THREAD).call('hash', folder, batch);
   }
   // Room for the pieces of downloads.
   void new SharedArrayBuffer(2 ** 30);

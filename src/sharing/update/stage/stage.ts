@@ -3,7 +3,7 @@ import { unwantedFiles } from '../../../peer/base/file-choice.ts';
 import { type Place, pathOfPlace } from '../../../peer/disk/place.ts';
 import { passInfo } from '../../../peer/store/content-info.ts';
 import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
-import type { LeaseOf } from '../../../peer/store/pool/thread-pool.ts';
+import type { Lease } from '../../../peer/store/pool/thread-pool.ts';
 import type { Storage } from '../../../peer/store/storage.ts';
 import {
   type ClaimedFiles,
@@ -50,7 +50,7 @@ export interface StageOptions {
   readonly place: Place;
   readonly mounts: readonly string[];
   readonly clock: Clock;
-  readonly thread: LeaseOf<StageCalls>;
+  readonly thread: Lease<StageCalls>;
   readonly storage: Storage;
   /**
    * Takes a content out of the list and closes it, if it is listed at the place. Its rows are about to be replaced.

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { JsonJobsError, jobsOfList } from '../../src/peer/store/migrations/json-jobs.ts';
+import { JsonJobsError, jobsOfList } from '../../src/peer/store/database/migrations/json-jobs.ts';
 import { anyText, exactBytes, spoil, type Tree } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** The lists in which earlier releases kept contents and paths, which a crash or a user may have damaged. */
 export const jsonJobs: Target = {
   name: 'json-jobs',
-  covers: ['peer/store/migrations/json-jobs.ts'],
+  covers: ['peer/store/database/migrations/json-jobs.ts'],
   refusals: [JsonJobsError],
   sample(random) {
     const hex = (bytes: number) => Buffer.from(exactBytes(random, bytes)).toString('hex');

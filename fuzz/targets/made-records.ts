@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { formatRecord, parseRecord } from '../../src/peer/store/ownership/made-record.ts';
+import { formatRecord, parseRecord } from '../../src/peer/store/base/made-record.ts';
 import { anyText } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** What the peer's database says about a file that it may write to. */
 export const madeRecords: Target = {
   name: 'made-records',
-  covers: ['peer/store/ownership/made-record.ts'],
+  covers: ['peer/store/base/made-record.ts'],
   refusals: [],
   tokens: ['unproven ', 'found ', 'resumed ', '\n'],
   sample: (random) =>

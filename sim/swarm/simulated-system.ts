@@ -22,9 +22,9 @@ const BUILTINS: Record<string, string> = {
 const STAND_INS: Record<string, string> = {
   'bittorrent/metainfo-create.ts': './stand-ins/metainfo-create.ts',
   'peer/disk/copy-bytes.ts': './stand-ins/copy-bytes.ts',
-  'peer/store/piece-hash.ts': './stand-ins/piece-hash.ts',
+  'peer/store/base/piece-hash.ts': './stand-ins/piece-hash.ts',
   'peer/store/reading/reading.ts': './stand-ins/reading.ts',
-  'peer/store/shared-buffers.ts': './stand-ins/shared-buffers.ts',
+  'peer/store/base/shared-buffers.ts': './stand-ins/shared-buffers.ts',
   'peer/swarm/compression/compressible.ts': './stand-ins/compressible.ts',
   'peer/swarm/compression/zstd.ts': './stand-ins/zstd.ts',
 };

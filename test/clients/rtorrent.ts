@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { readMetainfo } from '../../src/peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../src/peer/store/base/local-metainfo.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { bareEnvironment, type ControlledProgram } from './client.ts';

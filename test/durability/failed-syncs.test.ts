@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, test } from 'node:test';
 import { LogStore } from '../../src/cluster/storage/log-store.ts';
-import { PeerDatabase } from '../../src/peer/store/database.ts';
+import { PeerDatabase } from '../../src/peer/store/database/database.ts';
 import { failingDisk, temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { TrackerDatabase } from '../../src/tracker/db-manager/tables/database.ts';

@@ -22,7 +22,7 @@ const COMPONENTS = {
   'Cluster Fault Tolerance System': ['src/cluster/fault-tolerance/failure-detector.test.ts'],
   'Peer Info Requester': ['src/peer/discovery/content-presence.test.ts', REAL_PROCESSES],
   'Download Manager': ['src/peer/content/download-manager.test.ts'],
-  'DB Manager (peer)': ['src/peer/store/database.test.ts'],
+  'DB Manager (peer)': ['src/peer/store/database/database.test.ts'],
   'Graphical interface': ['web/src/live/cluster-state.test.ts', 'web/src/peer/live/peer-state.test.ts'],
 };
 const WHOLE_SYSTEM = {

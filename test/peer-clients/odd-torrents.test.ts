@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { readMetainfo } from '../../src/peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../src/peer/store/base/local-metainfo.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingLibtorrent, SYSTEM_PYTHON } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';

@@ -3,7 +3,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { padsOf } from '../../src/bittorrent/content-layout.ts';
-import { readMetainfo } from '../../src/peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../src/peer/store/base/local-metainfo.ts';
 import { missingForLan } from '../network/lan.ts';
 import { writeContent } from './contents.ts';
 import { completes, writes } from './outcome.ts';

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { formatMagnet } from '../../src/bittorrent/magnet.ts';
-import { readMetainfo } from '../../src/peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../src/peer/store/base/local-metainfo.ts';
 import { SYSTEM_PYTHON } from '../harness/programs.ts';
 import { PIECE_BYTES } from './contents.ts';
 

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { PeerContentSchema } from '../../src/api/peer/peer-schemas.ts';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { TestUdpTracker } from '../../src/peer/discovery/trackers/testing/test-udp-tracker.ts';
-import { readMetainfo } from '../../src/peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../src/peer/store/base/local-metainfo.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { runSwarmkeeper, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';

@@ -3,7 +3,7 @@ import { globSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { PEER_FILE } from '../../src/peer/base/peer-file.ts';
-import { PeerDatabase } from '../../src/peer/store/database.ts';
+import { PeerDatabase } from '../../src/peer/store/database/database.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { bytesOf, doneOf, listed, Stage } from '../peer/stage.ts';
 import { DIRECTIONS } from './mixed-peers.ts';

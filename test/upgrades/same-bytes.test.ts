@@ -13,8 +13,8 @@ import { noise } from '../../src/peer/base/manifest/testing/test-data.ts';
 import { PEER_FILE } from '../../src/peer/base/peer-file.ts';
 import { stateOf } from '../../src/peer/disk/file-identity.ts';
 import { isSameStored, parsedState } from '../../src/peer/disk/stored-state.ts';
+import { readMetainfo } from '../../src/peer/store/base/local-metainfo.ts';
 import type { MakeTorrentOptions } from '../../src/peer/store/create-torrent/make-torrent.ts';
-import { readMetainfo } from '../../src/peer/store/local-metainfo.ts';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
 import { releaseOf, sourceOf } from './releases.ts';
 

@@ -1,7 +1,7 @@
-import { SharedBuffers as RealBuffers } from '../../../src/peer/store/shared-buffers.ts';
+import { SharedBuffers as RealBuffers } from '../../../src/peer/store/base/shared-buffers.ts';
 import { filler, payloadFile } from '../world/payload.ts';
 
-export * from '../../../src/peer/store/shared-buffers.ts';
+export * from '../../../src/peer/store/base/shared-buffers.ts';
 
 export class SharedBuffers extends RealBuffers {
   override take(allocate?: (bytes: number) => Uint8Array[]): Uint8Array | undefined {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RECHECK_MS } from '../../peer/store/ownership/sealed-files.ts';
+import { RECHECK_MS } from '../../peer/store/base/sealed-files.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 

@@ -1,6 +1,6 @@
 import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import type { StoreError } from '../store/storage-messages.ts';
+import type { StoreError } from '../store/messages/storage-messages.ts';
 import { isStopped, type LoopState } from './content-state.ts';
 import { choreOf, type Step, type StepName, type SteppedContent, stepOf } from './content-steps.ts';
 import { DesiredState } from './desired-state.ts';

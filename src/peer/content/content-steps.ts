@@ -3,7 +3,7 @@
 
 import { backoffMs } from '../../runtime/backoff.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import type { StoreError } from '../store/storage-messages.ts';
+import type { StoreError } from '../store/messages/storage-messages.ts';
 import type { Download } from '../swarm/download.ts';
 import { isStopped, type LoopState, shownState } from './content-state.ts';
 import type { DesiredState } from './desired-state.ts';

@@ -1,4 +1,4 @@
-import type { StoreError } from '../store/storage-messages.ts';
+import type { StoreError } from '../store/messages/storage-messages.ts';
 import type { StartMode } from './content-options.ts';
 import type { Obstacle } from './content-state.ts';
 

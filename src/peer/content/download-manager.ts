@@ -14,11 +14,11 @@ import type { PeerLink, PeerLinkEvents, PeerListener, PeerTransport } from '../b
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { groupNotCopied } from '../disk/tree/not-copied.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import { infoSavedAs } from '../store/content-info.ts';
-import { readMetainfo } from '../store/local-metainfo.ts';
+import { infoSavedAs } from '../store/base/content-info.ts';
+import { readMetainfo } from '../store/base/local-metainfo.ts';
+import type { OpenContent, Purpose } from '../store/messages/storage-messages.ts';
 import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
-import type { OpenContent, Purpose } from '../store/storage-messages.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import { Handshakes } from '../swarm/connecting/handshakes.ts';

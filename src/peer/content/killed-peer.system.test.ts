@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { scaled } from '../../runtime/testing/variants.ts';
-import { GROUP_BYTES } from '../store/piece-store.ts';
+import { GROUP_BYTES } from '../store/pieces/piece-store.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { PIECE_MEMORY_BYTES } from '../swarm/download.ts';

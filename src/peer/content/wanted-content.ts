@@ -19,7 +19,7 @@ import type { Directory } from '../discovery/directory.ts';
 import type { Network } from '../discovery/network/network.ts';
 import { peersOfLink } from '../discovery/peers-of-link.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
-import { readMetainfo } from '../store/local-metainfo.ts';
+import { readMetainfo } from '../store/base/local-metainfo.ts';
 import type { AskedOffering } from './content-options.ts';
 import type { OfferedAs } from './offered-as.ts';
 

@@ -1,5 +1,5 @@
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
-import { readMetainfo } from '../store/local-metainfo.ts';
+import { readMetainfo } from '../store/base/local-metainfo.ts';
 
 /** Returns the same torrent with these web seeds before its own; the same bytes if it has them all. */
 export function withWebSeeds(torrent: Uint8Array, urls: readonly string[] = []): Uint8Array {

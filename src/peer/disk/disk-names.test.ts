@@ -9,12 +9,12 @@ import { POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
-import { infoSavedAs } from '../store/content-info.ts';
-import { PeerDatabase } from '../store/database.ts';
-import { sha1 } from '../store/local-metainfo.ts';
-import { formerPaths } from '../store/migrations/former-paths.ts';
-import { placeDownload } from '../store/place-content.ts';
-import { renamedFiles } from '../store/renamed-files.ts';
+import { infoSavedAs } from '../store/base/content-info.ts';
+import { sha1 } from '../store/base/local-metainfo.ts';
+import { renamedFiles } from '../store/base/renamed-files.ts';
+import { PeerDatabase } from '../store/database/database.ts';
+import { formerPaths } from '../store/database/migrations/former-paths.ts';
+import { placeDownload } from '../store/pieces/place-content.ts';
 import { type RenamedPaths, storableName, storablePaths } from './disk-names.ts';
 import type { NameTest } from './disk-rules.ts';
 

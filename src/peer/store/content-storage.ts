@@ -1,8 +1,14 @@
 import type { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
 import type { Place } from '../disk/place.ts';
+import type {
+  ArrivedPiece,
+  ClaimChoices,
+  ClaimedFiles,
+  ContentToOpen,
+  OpenContent,
+} from './messages/storage-messages.ts';
 import type { ExternalBytes } from './reuse/earlier-versions.ts';
-import type { ArrivedPiece, ClaimChoices, ClaimedFiles, ContentToOpen, OpenContent } from './storage-messages.ts';
 
 /**
  * The pieces of one content: all that a download knows of where they are kept. `Storage.of` returns it. `PlacedContent`

@@ -13,16 +13,13 @@ import { sentBytes } from '../base/zeros.ts';
 import type { Place } from '../disk/place.ts';
 import { stateIn } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import { infoSavedAs, passInfo } from './content-info.ts';
+import { infoSavedAs, passInfo } from './base/content-info.ts';
+import { IdleFiles } from './base/idle-files.ts';
+import { readMetainfo } from './base/local-metainfo.ts';
+import { adjacentBuffers } from './base/shared-buffers.ts';
 import type { ContentStorage } from './content-storage.ts';
-import { IdleFiles } from './idle-files.ts';
-import { readMetainfo } from './local-metainfo.ts';
-import { ChangedFiles } from './ownership/changed-files.ts';
-import { Batches } from './pool/batches.ts';
-import { PieceHashing } from './pool/piece-hashing.ts';
-import { expectWork } from './pool/thread-pool.ts';
-import { Reading } from './reading/reading.ts';
-import { adjacentBuffers } from './shared-buffers.ts';
+import type { Replacement } from './database/version-records.ts';
+import { PieceHashing } from './hashing/piece-hashing.ts';
 import {
   type ArrivedPiece,
   type ClaimChoices,
@@ -37,8 +34,11 @@ import {
   type PieceToWrite,
   type StoreError,
   type WritingCalls,
-} from './storage-messages.ts';
-import type { Replacement } from './versions/records.ts';
+} from './messages/storage-messages.ts';
+import { Batches } from './pool/batches.ts';
+import { expectWork } from './pool/thread-pool.ts';
+import { ChangedFiles } from './reading/changed-files.ts';
+import { Reading } from './reading/reading.ts';
 
 /** The coarsest clock that file systems use for the time of a change (Linux before 6.13 with HZ=100). */
 const CLOCK_TICK_MS = 10;

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { PEER_FILE } from '../base/peer-file.ts';
-import { PeerDatabase } from './database.ts';
+import { PeerDatabase } from './database/database.ts';
 import { BACKLOG_BYTES, SMALL_CONTENT_BYTES } from './placed-content.ts';
 import { Storage } from './storage.ts';
 import { InProcessMachine, inProcessScope } from './testing/in-process-machine.ts';

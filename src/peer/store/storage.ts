@@ -4,12 +4,11 @@ import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../runtime/threads/worker-url.ts';
 import type { Place } from '../disk/place.ts';
 import type { ContentStorage, ExternalStorage, StorageExtension } from './content-storage.ts';
-import type { ChunkPage, Content } from './database.ts';
-import type { EarlierQuery } from './earlier-blob.ts';
-import type { StoredVersion } from './earlier-version.ts';
-import type { EntryCalls } from './entry-table.ts';
-import { PlacedContent, SharedParts, type StorageListener } from './placed-content.ts';
-import { poolOf } from './pool/thread-pool.ts';
+import type { ChunkPage, Content } from './database/database.ts';
+import type { EarlierQuery } from './database/earlier-blob.ts';
+import type { StoredVersion } from './database/earlier-version.ts';
+import type { EntryCalls } from './database/entry-table.ts';
+import type { LiveRecord, NewRecord, PlacedRecord } from './database/version-records.ts';
 import type {
   FileConditions,
   FileSurvey,
@@ -18,9 +17,15 @@ import type {
   Removal,
   RemovalEffects,
   UserModified,
-} from './storage-messages.ts';
-import { type OpenedContent, toStoreError, type WritingCalls, type WritingThreadOptions } from './storage-messages.ts';
-import type { LiveRecord, NewRecord, PlacedRecord } from './versions/records.ts';
+} from './messages/storage-messages.ts';
+import {
+  type OpenedContent,
+  toStoreError,
+  type WritingCalls,
+  type WritingThreadOptions,
+} from './messages/storage-messages.ts';
+import { PlacedContent, SharedParts, type StorageListener } from './placed-content.ts';
+import { poolOf } from './pool/thread-pool.ts';
 
 export { CHANGES, LARGE_CONTENT_BYTES, type StorageListener } from './placed-content.ts';
 

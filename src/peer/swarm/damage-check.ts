@@ -7,8 +7,8 @@ import { fileSpans, pieceBytes } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Block } from '../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../base/bitfield.ts';
-import { hashOfPiece } from '../store/piece-hash.ts';
-import { StoreError } from '../store/storage-messages.ts';
+import { hashOfPiece } from '../store/base/piece-hash.ts';
+import { StoreError } from '../store/messages/storage-messages.ts';
 import type { DownloadStatus } from './download-status.ts';
 import type { UploadedContent } from './uploader.ts';
 

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
+import type { FileConditions, FileSurvey, StoreError, UserModified } from '../store/messages/storage-messages.ts';
 import type { Storage } from '../store/storage.ts';
-import type { FileConditions, FileSurvey, StoreError, UserModified } from '../store/storage-messages.ts';
 import type { DownloadOptions } from './download-options.ts';
 import type { DownloadStatus } from './download-status.ts';
 

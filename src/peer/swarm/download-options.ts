@@ -1,9 +1,9 @@
 import type { ContentFile, FileTable } from '../../bittorrent/files/file-table.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { OnEdit } from '../base/file-policy.ts';
+import type { OpenContent } from '../store/messages/storage-messages.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import type { Storage } from '../store/storage.ts';
-import type { OpenContent } from '../store/storage-messages.ts';
 import type { ManifestSetting } from './blobs/manifest-exchange.ts';
 import type { ConnectionsOptions } from './connections.ts';
 import type { DownloadOwner } from './download-status.ts';

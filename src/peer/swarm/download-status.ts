@@ -1,7 +1,7 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
-import type { StoreError } from '../store/storage-messages.ts';
+import type { StoreError } from '../store/messages/storage-messages.ts';
 import type { ManifestExchange } from './blobs/manifest-exchange.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { PiecePicker } from './picking/piece-picker.ts';

@@ -14,7 +14,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { REQUEST } from '../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../base/bitfield.ts';
-import { RECHECK_MS } from '../store/ownership/sealed-files.ts';
+import { RECHECK_MS } from '../store/base/sealed-files.ts';
 import { MAX_CACHED_FILES } from '../store/reading/cached-files.ts';
 import { currentPath } from '../store/testing/part-path.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';

@@ -9,7 +9,7 @@ import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transpo
 import { Dialer } from '../content/dialer.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import { sha1 } from '../store/local-metainfo.ts';
+import { sha1 } from '../store/base/local-metainfo.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
 import { BlobServer } from './blobs/blob-server.ts';

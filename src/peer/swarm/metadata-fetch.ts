@@ -7,7 +7,7 @@ import { encodeMetainfo, type MetainfoFields } from '../../bittorrent/metainfo-c
 import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
-import { sha1 } from '../store/local-metainfo.ts';
+import { sha1 } from '../store/base/local-metainfo.ts';
 import type { BlobChannel, BlobHolder } from './blobs/blob-channel.ts';
 import { BlobSearch, TOO_SLOW } from './blobs/blob-search.ts';
 import type { BlobServer, HeldBlob } from './blobs/blob-server.ts';

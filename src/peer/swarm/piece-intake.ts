@@ -1,7 +1,7 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { knownZeros } from '../base/zeros.ts';
+import { SharedBuffers } from '../store/base/shared-buffers.ts';
 import type { Recipe } from '../store/reuse/recipes.ts';
-import { SharedBuffers } from '../store/shared-buffers.ts';
 import type { Storage } from '../store/storage.ts';
 import type { Judge } from './judge.ts';
 import type { ActivePiece } from './picking/active-piece.ts';

@@ -4,7 +4,7 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { guardLink } from '../base/transport/link-guard.ts';
 import { type FileRange, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
-import { SharedBuffers } from '../store/shared-buffers.ts';
+import { SharedBuffers } from '../store/base/shared-buffers.ts';
 import { looksCompressible, SAMPLE_BYTES } from './compression/compressible.ts';
 import type { ContentCompression } from './compression/content-compression.ts';
 import type { Frame } from './compression/frame-cache.ts';

@@ -5,7 +5,7 @@ import { basename, dirname, join, relative, sep } from 'node:path';
 import { hasSameFilesAt } from '../../peer/base/manifest/compare-manifests.ts';
 import { readManifest } from '../../peer/base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import { inSlices } from '../../runtime/steps.ts';
 import { realFolder } from '../base/data-folder/peer-folder.ts';
 import type { Answer, Receipt } from '../entries/entry-record.ts';

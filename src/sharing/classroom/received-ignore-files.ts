@@ -10,7 +10,7 @@ import { orNothing } from '../../peer/disk/system-errors.ts';
 import { patternsIn } from '../../peer/disk/tree/ignore-file.ts';
 import { IGNORE_FILE } from '../../peer/disk/tree/ignore-rules.ts';
 import type { IgnoreFile } from '../../peer/disk/tree/source.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { decodeUserText, readUserText } from '../../runtime/files/user-text.ts';
 import { inSlices } from '../../runtime/steps.ts';

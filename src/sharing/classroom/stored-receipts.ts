@@ -2,11 +2,11 @@
 
 import { join, sep } from 'node:path';
 import { PEER_FILE } from '../../peer/base/peer-file.ts';
-import { TOP_FOLDER } from '../../peer/store/ownership/made-record.ts';
-import { Statements } from '../../peer/store/statements.ts';
-import { readOtherDatabase } from '../../peer/store/stored-downloads.ts';
-import { FileEntries } from '../../peer/store/versions/file-entries.ts';
-import { PatchedBlobs, type StoredBlob } from '../../peer/store/versions/patched-blobs.ts';
+import { TOP_FOLDER } from '../../peer/store/base/made-record.ts';
+import { FileEntries } from '../../peer/store/database/file-entries.ts';
+import { PatchedBlobs, type StoredBlob } from '../../peer/store/database/patched-blobs.ts';
+import { Statements } from '../../peer/store/database/statements.ts';
+import { readOtherDatabase } from '../../peer/store/database/stored-downloads.ts';
 
 export interface StoredReceipts {
   readonly folder: string;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { EntryTable } from '../../peer/store/entry-table.ts';
+import { EntryTable } from '../../peer/store/database/entry-table.ts';
 import { PlacedContent } from '../../peer/store/placed-content.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { lessonUsers } from '../update/testing/lesson-users.ts';

@@ -1,6 +1,6 @@
 // Deliveries and downloads from URLs are stored in the rows of their entries. So they move and end with them.
 
-import type { Jobs } from '../../peer/store/jobs.ts';
+import type { Jobs } from '../../peer/store/database/jobs.ts';
 import type { UrlEntries } from '../urls/url-job.ts';
 import type { Entries } from './entries.ts';
 import type { Entry } from './entry.ts';

@@ -10,7 +10,7 @@ import type { ContentJob } from '../../peer/content/content-job.ts';
 import type { NetworkIds } from '../../peer/discovery/network/audience.ts';
 import type { FollowedLinks } from '../../peer/disk/file-layer.ts';
 import type { Place } from '../../peer/disk/place.ts';
-import type { EntryRow } from '../../peer/store/entry-table.ts';
+import type { EntryRow } from '../../peer/store/database/entry-table.ts';
 import type { Storage } from '../../peer/store/storage.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { UpdateJob } from '../update/update-job.ts';

@@ -4,9 +4,9 @@
 import { hash } from 'node:crypto';
 import { basename, join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import type { MadeTorrent } from '../../peer/store/create-torrent/make-torrent.ts';
 import { isTagged, withOwnHash } from '../../peer/store/create-torrent/own-hash.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
 import { mayExist } from '../base/may-exist.ts';
 import type { HashedPath } from '../versions/publisher.ts';
 import type { PlacedEntry } from './entry.ts';

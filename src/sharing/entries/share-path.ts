@@ -9,13 +9,13 @@ import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { FileCopies } from '../../peer/disk/file-layer.ts';
 import { pathOfPlace } from '../../peer/disk/place.ts';
 import { SourceError } from '../../peer/disk/tree/source.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import {
   changedMeanwhile,
   type MadeTorrent,
   type MakeTorrentOptions,
   makeTorrent,
 } from '../../peer/store/create-torrent/make-torrent.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { hasKeyOf, type NewShare, type ReplacingPeer, removeEarlier } from './earlier-shares.ts';

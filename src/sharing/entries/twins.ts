@@ -4,7 +4,7 @@
 
 import type { PeerContent, PeerContentOptions } from '../../peer/content/peer-content.ts';
 import { stateTable } from '../../peer/disk/state-table.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { mayExist } from '../base/may-exist.ts';

@@ -4,7 +4,7 @@ import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { fileFilter } from '../../peer/base/file-filter.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { ReadableFile } from '../../peer/disk/user-file.ts';
-import { renamedFiles } from '../../peer/store/renamed-files.ts';
+import { renamedFiles } from '../../peer/store/base/renamed-files.ts';
 import { streamContent } from '../../peer/swarm/content-stream.ts';
 import type { Download } from '../../peer/swarm/download.ts';
 import type { ContentStatus } from '../base/peer-control.ts';

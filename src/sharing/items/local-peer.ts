@@ -3,7 +3,7 @@
 
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
-import type { ChunkPage } from '../../peer/store/database.ts';
+import type { ChunkPage } from '../../peer/store/database/database.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { isAway, pathOf } from '../base/listed-entries.ts';
 import type {

@@ -7,7 +7,7 @@ import { testNetwork } from '../../../test/harness/test-network.ts';
 import { encode } from '../../bittorrent/bencode.ts';
 import { TcpPeerTransport } from '../../peer/base/transport/tcp-peer-transport.ts';
 import { DownloadManager } from '../../peer/content/download-manager.ts';
-import { sha1 } from '../../peer/store/local-metainfo.ts';
+import { sha1 } from '../../peer/store/base/local-metainfo.ts';
 import { PlacedContent } from '../../peer/store/placed-content.ts';
 import { inProcessScope } from '../../peer/store/testing/in-process-machine.ts';
 import { MetadataPeer } from '../../peer/swarm/testing/test-metadata-peer.ts';

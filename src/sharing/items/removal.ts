@@ -2,8 +2,8 @@
 
 import { createHash } from 'node:crypto';
 import { relative, sep } from 'node:path';
-import { PlannedFiles } from '../../peer/store/planned-files.ts';
-import type { PlannedFile } from '../../peer/store/storage-messages.ts';
+import { PlannedFiles } from '../../peer/store/messages/planned-files.ts';
+import type { PlannedFile } from '../../peer/store/messages/storage-messages.ts';
 import { PeerError } from '../base/peer-error.ts';
 import { PlacedEntry } from '../entries/entry.ts';
 import type { UpdateFileKind } from '../update/switch/removal-calls.ts';

@@ -7,7 +7,7 @@ import { FILE_POLICIES } from '../../peer/base/file-policy.ts';
 import { succession, type Version } from '../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { WantedContent } from '../../peer/content/wanted-content.ts';
-import { visibleName } from '../../peer/store/ownership/saved-name.ts';
+import { visibleName } from '../../peer/store/database/saved-name.ts';
 import { PUBLISHER_VERDICT_MS } from '../../peer/swarm/versions/publisher-check.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PlacedEntry } from '../entries/entry.ts';

@@ -7,6 +7,7 @@ import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { bytesOfScan } from '../../peer/disk/tree/found-files.ts';
 import { canBeIncluded } from '../../peer/disk/tree/missing.ts';
 import type { SourceChoices } from '../../peer/disk/tree/source.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import { makeTorrent } from '../../peer/store/create-torrent/make-torrent.ts';
 import {
   findSource,
@@ -14,7 +15,6 @@ import {
   type Source,
   SourceError,
 } from '../../peer/store/create-torrent/source-files.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
 import { inSlices } from '../../runtime/steps.ts';
 import type { PathParts } from '../entries/path-parts.ts';
 

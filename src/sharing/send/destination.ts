@@ -8,7 +8,7 @@ import { lstat, readdir } from 'node:fs/promises';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { succession, type Version } from '../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
-import { visibleName } from '../../peer/store/ownership/saved-name.ts';
+import { visibleName } from '../../peer/store/database/saved-name.ts';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { mayExist } from '../base/may-exist.ts';
 import type { PlacedEntry } from '../entries/entry.ts';

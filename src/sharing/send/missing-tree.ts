@@ -5,7 +5,7 @@ import { join, normalize } from 'node:path';
 import { missingAmong } from '../../peer/base/lacks.ts';
 import { readFoldersAndLinks } from '../../peer/base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import { inSlices } from '../../runtime/steps.ts';
 
 /**

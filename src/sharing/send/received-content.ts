@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
-import { visibleName } from '../../peer/store/ownership/saved-name.ts';
+import { visibleName } from '../../peer/store/database/saved-name.ts';
 import { Queue } from '../../runtime/queue.ts';
 import type { Entry } from '../entries/entry.ts';
 import type { UpdateStatus } from '../update/stage/update-status.ts';

@@ -4,7 +4,7 @@
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { uncheckedVersion, VERSION_BYTES } from '../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
-import { visibleName } from '../../peer/store/ownership/saved-name.ts';
+import { visibleName } from '../../peer/store/database/saved-name.ts';
 import type { PlacedEntry } from '../entries/entry.ts';
 import type { ReceivedUpdate } from '../entries/entry-record.ts';
 import type { UpdateStyle } from '../update/stage/staged-update.ts';

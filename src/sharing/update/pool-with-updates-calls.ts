@@ -1,5 +1,5 @@
-import { poolCalls } from '../../peer/store/pool/pool-calls.ts';
 import type { PoolCalls } from '../../peer/store/pool/thread-pool.ts';
+import { poolCalls } from '../../peer/store/pool-work/pool-calls.ts';
 import type { Scope } from '../../runtime/scope.ts';
 
 /** Returns the calls of the client's pool, and those for updates. */

@@ -1,9 +1,9 @@
 import { basename, dirname } from 'node:path';
 import type { Place } from '../../peer/disk/place.ts';
 import type { ExternalStorage, StorageExtension } from '../../peer/store/content-storage.ts';
+import type { PlannedRemoval, Removal } from '../../peer/store/messages/storage-messages.ts';
 import { type Lease, lease, poolOf, withLease } from '../../peer/store/pool/thread-pool.ts';
 import type { Storage } from '../../peer/store/storage.ts';
-import type { PlannedRemoval, Removal } from '../../peer/store/storage-messages.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { workerUrl } from '../../runtime/threads/worker-url.ts';
 import { Stage, type StageOptions } from './stage/stage.ts';

@@ -10,7 +10,7 @@ import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { encodeInfo, planContent } from '../../bittorrent/metainfo-create.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { Place } from '../../peer/disk/place.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { type Election, SILENCE_MS } from './election.ts';

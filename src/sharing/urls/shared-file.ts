@@ -6,7 +6,7 @@ import { FILE_POLICIES } from '../../peer/base/file-policy.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { stateTable } from '../../peer/disk/state-table.ts';
 import { parsedState, type StoredState } from '../../peer/disk/stored-state.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { torrentNameOf } from './file-hashes.ts';
 import type { UrlMeeting } from './meeting.ts';

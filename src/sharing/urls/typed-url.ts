@@ -6,7 +6,7 @@ import { repairedName } from '../../bittorrent/repaired-paths.ts';
 import type { ProxyVariables } from '../../net/http/proxy.ts';
 import { withoutSecrets } from '../../peer/base/web-url.ts';
 import { LOCAL_PATHS } from '../../peer/disk/local-paths.ts';
-import { visibleName } from '../../peer/store/ownership/saved-name.ts';
+import { visibleName } from '../../peer/store/database/saved-name.ts';
 import { UrlError } from './url-error.ts';
 
 /** These would change which bytes arrive, or how the reply ends. */

@@ -9,7 +9,7 @@ import { checkedName } from '../../peer/content/wanted-content.ts';
 import { storableName } from '../../peer/disk/disk-names.ts';
 import { openFolder } from '../../peer/disk/download-folder.ts';
 import { unlikeWorkFolder } from '../../peer/disk/tree/own-names.ts';
-import { notLikePart } from '../../peer/store/part-names.ts';
+import { notLikePart } from '../../peer/store/base/part-names.ts';
 import { shownUrl } from '../../peer/swarm/web/web-error.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';

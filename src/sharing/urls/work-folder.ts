@@ -10,7 +10,7 @@ import { FolderInUseError, lockFolder } from '../../peer/disk/folder-lock.ts';
 import { requireClosed } from '../../peer/disk/open-files.ts';
 import { renameIfFree } from '../../peer/disk/rename-file.ts';
 import { isSameStored, type StoredState, storedState } from '../../peer/disk/stored-state.ts';
-import { partName } from '../../peer/store/part-names.ts';
+import { partName } from '../../peer/store/base/part-names.ts';
 import { renamePatientlySync } from '../../runtime/files/rename-patiently.ts';
 import { syncFolderAsync } from '../../runtime/files/sync-to-disk.ts';
 import { UrlError } from './url-error.ts';

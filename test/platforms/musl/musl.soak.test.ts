@@ -45,7 +45,7 @@ describe('With musl', { skip }, () => {
       'src/net/udp/udp-socket.test.ts',
       'src/peer/disk/disk-files.test.ts',
       'src/peer/store/reading/cached-files.test.ts',
-      'src/peer/store/native-fallbacks.system.test.ts',
+      'src/peer/store/pieces/native-fallbacks.system.test.ts',
     ];
     const { NODE_TEST_CONTEXT: _, ...env } = process.env;
     for (const file of files) execFileSync(join(HOME, 'node'), [join(ROOT, file)], { env, encoding: 'utf8' });

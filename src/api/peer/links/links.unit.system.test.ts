@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { decodeExtended, parse } from 'content-disposition';
-import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../../peer/store/base/local-metainfo.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { Room } from '../../../sharing/items/testing/room.ts';
 import { TestPeerApi } from '../testing/test-peer-api.ts';

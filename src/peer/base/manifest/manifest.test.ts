@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import { planContent } from '../../../bittorrent/metainfo-create.ts';
-import { infoSavedAs } from '../../store/content-info.ts';
+import { infoSavedAs } from '../../store/base/content-info.ts';
 import { haveSameChunks } from './compare-manifests.ts';
 import { encodeManifest, type ManifestParts } from './encode-manifest.ts';
 import {

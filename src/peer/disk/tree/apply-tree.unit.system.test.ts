@@ -8,7 +8,7 @@ import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TEST_MTIME_US, type TestEntry, testManifest } from '../../base/manifest/testing/test-manifest.ts';
-import { infoSavedAs } from '../../store/content-info.ts';
+import { infoSavedAs } from '../../store/base/content-info.ts';
 import type { TreeRoot } from './apply-tree.ts';
 import * as steps from './apply-tree.ts';
 import { judgeLinks, type PlannedEntry } from './judge-entries.ts';

@@ -21,7 +21,7 @@ import { ChunkList } from '../../base/manifest/chunk-list.ts';
 import { type ChunkColumns, chunkSizes, ZEROS } from '../../base/manifest/manifest.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { chunksOf, noise, prose } from '../../base/manifest/testing/test-data.ts';
-import { readMetainfo } from '../local-metainfo.ts';
+import { readMetainfo } from '../base/local-metainfo.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { type MakeTorrentOptions, makeTorrent } from './make-torrent.ts';
 import { PieceHasher } from './piece-hasher.ts';

@@ -24,7 +24,7 @@ import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { chunksOf } from '../../base/manifest/testing/test-data.ts';
 import { storedState } from '../../disk/stored-state.ts';
 import { foundAt } from '../../disk/tree/found-files.ts';
-import { readMetainfo } from '../local-metainfo.ts';
+import { readMetainfo } from '../base/local-metainfo.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { HashMemory, KEPT_MS } from './hash-memory.ts';
 import { decodeRecord, ENDING } from './hash-record.ts';

@@ -19,7 +19,7 @@ import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import type { StateTable } from '../../disk/state-table.ts';
 import { withheldFrom } from '../../disk/tree/missing.ts';
 import { SHARE_LESS } from '../../disk/tree/source.ts';
-import { readMetainfo } from '../local-metainfo.ts';
+import { readMetainfo } from '../base/local-metainfo.ts';
 import { poolOf } from '../pool/thread-pool.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
 import { type HashMemory, isSmallFile, type Recalled } from './hash-memory.ts';

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { DownloadManager } from '../../content/download-manager.ts';
 import { makeEntries } from '../../disk/tree/testing/disk-tree.ts';
-import { readMetainfo, sha1 } from '../local-metainfo.ts';
+import { readMetainfo, sha1 } from '../base/local-metainfo.ts';
 import { scopeWithSettledFiles } from '../testing/in-process-machine.ts';
 import { makeTorrent } from './make-torrent.ts';
 import { findSource, SourceError } from './source-files.ts';

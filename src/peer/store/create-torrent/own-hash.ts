@@ -6,7 +6,7 @@ import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../../bittorrent/metainfo-create.ts';
 import { withInfoHash } from '../../base/manifest/encode-manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
-import { readMetainfo } from '../local-metainfo.ts';
+import { readMetainfo } from '../base/local-metainfo.ts';
 import type { MadeTorrent } from './make-torrent.ts';
 
 /** It sorts after all other keys that this program writes into an info dictionary. */

@@ -1,7 +1,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
 import { knownZeros } from '../../base/zeros.ts';
-import { hashOfZeros } from '../piece-hash.ts';
+import { hashOfZeros } from '../base/piece-hash.ts';
 
 /** Hashes consecutive pieces from bytes that arrive in parts of any length. */
 export class PieceHasher {

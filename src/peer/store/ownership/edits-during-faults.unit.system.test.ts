@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, unlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { DiskFiles } from '../../disk/disk-files.ts';
-import { PeerDatabase } from '../database.ts';
+import { PeerDatabase } from '../database/database.ts';
 import { KillableDownload, PIECE } from '../testing/test-download.ts';
 import { writePiece } from '../testing/write-pieces.ts';
 

@@ -3,12 +3,12 @@ import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { FileLayer } from '../../disk/file-layer.ts';
-import type { KnownFiles } from '../database.ts';
-import type { PartNames } from '../part-names.ts';
-import type { PieceRows, UnverifiedPieces } from '../piece-rows.ts';
-import type { FileChanges } from '../storage-messages.ts';
+import type { PartNames } from '../base/part-names.ts';
+import type { FileStates } from '../base/sealed-files.ts';
+import type { KnownFiles } from '../database/database.ts';
+import type { PieceRows, UnverifiedPieces } from '../database/piece-rows.ts';
+import type { FileChanges } from '../messages/storage-messages.ts';
 import type { OwnFiles } from './own-files.ts';
-import type { FileStates } from './sealed-files.ts';
 import type { VerifiedFiles } from './verified-files.ts';
 
 /** What all parts of a `PieceStore` know about the files of its content. */

@@ -2,7 +2,7 @@ import { type ContentLayout, pieceBytes, piecesOf } from '../../../bittorrent/co
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import type { ByteRange, FileLayer } from '../../disk/file-layer.ts';
-import type { PartNames } from '../part-names.ts';
+import type { PartNames } from '../base/part-names.ts';
 
 /**
  * A file that this peer did not create counts as a partial download if this many consecutive bytes are correct. Fewer could match

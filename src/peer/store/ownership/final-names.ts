@@ -1,7 +1,7 @@
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { companionsOf, databaseOf } from '../../disk/databases/database-files.ts';
 import { FileError, type FileState, isSameState } from '../../disk/file-layer.ts';
-import { unlessFileError } from '../unless-file-error.ts';
+import { unlessFileError } from '../base/unless-file-error.ts';
 import type { StoreFiles } from './file-edits.ts';
 import { NOT_OURS } from './own-files.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { type MadeRecord, madeAs } from './made-record.ts';
+import { type MadeRecord, madeAs } from '../base/made-record.ts';
 import { MadeRecords } from './made-records.ts';
 
 const FILES = 3;

@@ -1,5 +1,5 @@
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
-import { type MadeRecord, madeAs } from './made-record.ts';
+import { type MadeRecord, madeAs } from '../base/made-record.ts';
 
 /** The usual identities are one of these words and a number (`identityOf`). */
 const WORDS = ['born ', 'inode '];

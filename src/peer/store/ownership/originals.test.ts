@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { PeerDatabase } from '../database.ts';
+import { PeerDatabase } from '../database/database.ts';
 import { originalsOf } from './originals.ts';
 
 const SHA1 = 'a'.repeat(40);

@@ -3,8 +3,8 @@
 // on is an original for as long as the delivery is in the list.
 
 import type { FilePath } from '../../disk/file-layer.ts';
-import type { PeerDatabase } from '../database.ts';
-import { unmarkedOriginals } from '../migrations/unmarked-originals.ts';
+import type { PeerDatabase } from '../database/database.ts';
+import { unmarkedOriginals } from '../database/migrations/unmarked-originals.ts';
 
 /**
  * Returns the test of whether a file that this peer has created for a content is an original.

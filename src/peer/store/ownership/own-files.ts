@@ -5,12 +5,20 @@ import type { Bitfield } from '../../base/bitfield.ts';
 import { isNumber } from '../../disk/file-identity.ts';
 import { FileError, type FileIdentity, type FileLayer, type FilePath } from '../../disk/file-layer.ts';
 import { areZeros } from '../../disk/holes.ts';
-import type { PeerDatabase } from '../database.ts';
-import type { PartNames } from '../part-names.ts';
-import { unlessFileError } from '../unless-file-error.ts';
+import {
+  filledAs,
+  formatRecord,
+  GIVEN_BACK,
+  type MadeRecord,
+  madeAs,
+  parseRecord,
+  TOP_FOLDER,
+} from '../base/made-record.ts';
+import type { PartNames } from '../base/part-names.ts';
+import { unlessFileError } from '../base/unless-file-error.ts';
+import type { PeerDatabase } from '../database/database.ts';
 import { differsOnlyInGaps, FileEvidence } from './file-evidence.ts';
 import { WAS_EDITED } from './in-the-way.ts';
-import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord, TOP_FOLDER } from './made-record.ts';
 import { MadeRecords } from './made-records.ts';
 import { originalsOf } from './originals.ts';
 import { type FolderOwner, folderRecord, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';

@@ -8,10 +8,10 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
-import type { PeerDatabase } from '../database.ts';
-import { noteFormerFiles } from '../migrations/former-files.ts';
+import type { PeerDatabase } from '../database/database.ts';
 import { KillableDownload, PIECE } from '../testing/test-download.ts';
 import { writePiece } from '../testing/write-pieces.ts';
+import { noteFormerFiles } from './migrations/former-files.ts';
 
 const single = (length: number): SourceFile[] => [{ path: [], length }];
 const inTheWay = (path: string) => (error: unknown) =>

@@ -1,5 +1,5 @@
 import { isNumber } from '../../disk/file-identity.ts';
-import { isGivenBack, type MadeRecord } from './made-record.ts';
+import { isGivenBack, type MadeRecord } from '../base/made-record.ts';
 
 // Decides whose a file is. Downloads, updates and removal all ask here, and only gather the facts. ../README.md explains the rules.
 

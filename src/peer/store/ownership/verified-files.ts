@@ -16,9 +16,9 @@ import {
   stateIn,
   stateTable,
 } from '../../disk/state-table.ts';
-import type { FileStamp, FileStamps } from '../database.ts';
-import type { PartNames } from '../part-names.ts';
-import { compareStamp, EDITED, markIn, PROTECTED, USER_MODIFIED } from './file-stamp.ts';
+import { compareStamp, EDITED, markIn, PROTECTED, USER_MODIFIED } from '../base/file-stamp.ts';
+import type { PartNames } from '../base/part-names.ts';
+import type { FileStamp, FileStamps } from '../database/database.ts';
 
 const NO_STAMPS: FileStamps = new Map();
 

@@ -4,7 +4,7 @@ import { type Machine, machineOf } from '../../../runtime/threads/machine.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
-import { toStoreError } from '../storage-messages.ts';
+import { toStoreError } from '../messages/storage-messages.ts';
 
 // The threads of a machine that hash, scan and reuse. A thread has one kind of work at a time, so that no piece
 // waits behind a scan or a slow disk. An idle one takes any kind, does not keep the process alive, and ends after a
@@ -157,7 +157,7 @@ class ThreadPool {
   readonly #machine: Machine;
   readonly #threads = new Set<Thread>();
   readonly #endings = new Set<Promise<void>>();
-  #program: ThreadProgram = { entry: workerUrl('./pool-thread', import.meta.url), kinds: CLIENT_KINDS };
+  #program: ThreadProgram = { entry: workerUrl('../pool-work/pool-thread', import.meta.url), kinds: CLIENT_KINDS };
   #lastNumber = 0;
   /** When a thread last ended for lack of work. */
   #timedOutAtMs = Number.NEGATIVE_INFINITY;

@@ -7,11 +7,11 @@ import { atOnce } from '../../../runtime/steps.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import { Bitfield } from '../../base/bitfield.ts';
+import { PieceHashing } from '../hashing/piece-hashing.ts';
 import { EarlierVersions } from '../reuse/earlier-versions.ts';
 import { Recipes } from '../reuse/recipes.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { testContent } from '../testing/test-content.ts';
-import { PieceHashing } from './piece-hashing.ts';
 import {
   IDLE_AFTER_TORRENT_MS,
   IDLE_IN_SERIES_MS,

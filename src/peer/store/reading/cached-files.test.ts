@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
-import type { Seal } from '../ownership/sealed-files.ts';
+import type { Seal } from '../base/sealed-files.ts';
 import { statesOf, testContent } from '../testing/test-content.ts';
 import { keepCached } from '../testing/test-page-cache.ts';
 import { CachedFiles, MAX_CACHED_FILES } from './cached-files.ts';

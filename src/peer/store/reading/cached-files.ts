@@ -4,12 +4,11 @@ import type { FileRange } from '../../base/transport/peer-transport.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import type * as CachedRead from '../../disk/linux-cached-read.ts';
 import { mustCloseAfterReading } from '../../disk/open-files.ts';
-import { readContent } from '../content-reader.ts';
-
-import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';
-import { PartNames } from '../part-names.ts';
-import type { ContentLocation } from '../storage-messages.ts';
-import { unlessFileError } from '../unless-file-error.ts';
+import { readContent } from '../base/content-reader.ts';
+import { PartNames } from '../base/part-names.ts';
+import { SealedFiles, type SealOf } from '../base/sealed-files.ts';
+import { unlessFileError } from '../base/unless-file-error.ts';
+import type { ContentLocation } from '../messages/storage-messages.ts';
 
 let calls: typeof CachedRead | undefined;
 let loading: Promise<void> | undefined;

@@ -1,12 +1,12 @@
 import type { Scope } from '../../../runtime/scope.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { mustCloseAfterReading } from '../../disk/open-files.ts';
-import { takeInfo } from '../content-info.ts';
-import { readContent } from '../content-reader.ts';
-import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';
-import { PartNames } from '../part-names.ts';
-import { notOpen, type ReadingCalls } from '../storage-messages.ts';
-import { type SealRange, sealsIn } from './seals.ts';
+import { takeInfo } from '../base/content-info.ts';
+import { readContent } from '../base/content-reader.ts';
+import { PartNames } from '../base/part-names.ts';
+import { SealedFiles, type SealOf } from '../base/sealed-files.ts';
+import { type SealRange, sealsIn } from '../base/seals.ts';
+import { notOpen, type ReadingCalls } from '../messages/storage-messages.ts';
 
 /** Uploads notice a read that takes longer. */
 const SLOW_MS = 1_000;

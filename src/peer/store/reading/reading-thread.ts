@@ -2,7 +2,7 @@ import { workerData } from 'node:worker_threads';
 import { Logger } from '../../../runtime/logger.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { answerCalls } from '../../../runtime/threads/answer-calls.ts';
-import type { ReadingCalls, StoreThreadOptions } from '../storage-messages.ts';
+import type { ReadingCalls, StoreThreadOptions } from '../messages/storage-messages.ts';
 import { readingCalls } from './reading-calls.ts';
 
 // The thread that reads data for uploads, so that they never wait for writes.

@@ -9,18 +9,18 @@ import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
 import { type FileState, isSameState } from '../../disk/file-layer.ts';
 import { type StateChanges, type StateTable, stateTable } from '../../disk/state-table.ts';
-import { passInfo } from '../content-info.ts';
-import type { FileStates, Seal } from '../ownership/sealed-files.ts';
-import { IDLE_MS } from '../pool/thread-pool.ts';
+import { passInfo } from '../base/content-info.ts';
+import type { FileStates, Seal } from '../base/sealed-files.ts';
+import { type SealRange, Seals, sealsIn } from '../base/seals.ts';
 import {
   type ContentLocation,
   notOpen,
   type ReadingCalls,
   type StoreThreadOptions,
   toStoreError,
-} from '../storage-messages.ts';
+} from '../messages/storage-messages.ts';
+import { IDLE_MS } from '../pool/thread-pool.ts';
 import { CachedFiles } from './cached-files.ts';
-import { type SealRange, Seals, sealsIn } from './seals.ts';
 
 interface Readable {
   readonly content: ContentLocation;

@@ -1,7 +1,7 @@
 import type { Scope } from '../../../runtime/scope.ts';
 import { inSlices } from '../../../runtime/steps.ts';
-import { storedInfo } from '../content-info.ts';
-import type { StoredVersion } from '../earlier-version.ts';
+import { storedInfo } from '../base/content-info.ts';
+import type { StoredVersion } from '../database/earlier-version.ts';
 import { EarlierFiles } from './earlier-files.ts';
 import { type ChunkFindings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import type { EarlierPart } from './recipes.ts';

@@ -4,7 +4,7 @@ import { inSlices } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/threads/thread-messages.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { PieceSpan } from '../../base/needed-bytes.ts';
-import type { StoredVersion } from '../earlier-version.ts';
+import type { StoredVersion } from '../database/earlier-version.ts';
 import { expectWork, type Lease, lease, poolOf } from '../pool/thread-pool.ts';
 import type { EarlierCalls } from './earlier-calls.ts';
 import { audienceOf, type ChunkFindings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';

@@ -14,12 +14,12 @@ import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { chunksOf } from '../../base/manifest/testing/test-data.ts';
 import { TcpPeerTransport } from '../../base/transport/tcp-peer-transport.ts';
 import { peer, reached } from '../../content/testing/test-managers.ts';
-import { readMetainfo } from '../../store/local-metainfo.ts';
 import type { TestContent } from '../../store/testing/test-content.ts';
 import { LONELY_MS } from '../../swarm/piece-filler.ts';
 import { hello } from '../../swarm/testing/test-download.ts';
 import { TestPeer } from '../../swarm/testing/test-peer.ts';
 import { sendRange, serve } from '../../swarm/web/testing/test-web-seed.ts';
+import { readMetainfo } from '../base/local-metainfo.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import {
   assertCopy,

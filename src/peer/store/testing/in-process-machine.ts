@@ -5,13 +5,13 @@ import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { type Deliver, InProcessThread } from '../../../runtime/testing/in-process-thread.ts';
 import type { Machine } from '../../../runtime/threads/machine.ts';
-import type { WritingThreadOptions } from '../storage-messages.ts';
+import type { WritingThreadOptions } from '../messages/storage-messages.ts';
 
 /** What the entry file of each thread passes to `answerCalls`. */
 const THREADS: Record<string, (scope: Scope, options: WritingThreadOptions) => Promise<object>> = {
   writing: async (scope, options) => (await import('../writing/writing-calls.ts')).writingCalls(scope, options),
   reading: async (scope) => (await import('../reading/reading-calls.ts')).readingCalls(scope),
-  pool: async (scope) => (await import('../pool/pool-calls.ts')).poolCalls(scope),
+  pool: async (scope) => (await import('../pool-work/pool-calls.ts')).poolCalls(scope),
 };
 
 /** A higher layer keeps `NAME-calls.ts` beside the entry file that it gives to `ThreadPool.extend`. */

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { partName } from '../part-names.ts';
+import { partName } from '../base/part-names.ts';
 
 /** Returns where a file is while it is unfinished. @param index its index in the torrent, which matters only for long names */
 export function partPath(path: string, sha1: string, index = 0): string {

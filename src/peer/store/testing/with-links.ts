@@ -1,6 +1,6 @@
 import { type BencodeInput, encode } from '../../../bittorrent/bencode.ts';
 import type { TestTree } from '../../base/manifest/testing/test-manifest.ts';
-import { readMetainfo } from '../local-metainfo.ts';
+import { readMetainfo } from '../base/local-metainfo.ts';
 
 /** Each is `path -> target` with slashes, or the fields of an entry in `files` besides its attribute. */
 export type TestLinks = readonly (string | Readonly<Record<string, BencodeInput>>)[];

@@ -1,4 +1,4 @@
-import type { PieceStore } from '../piece-store.ts';
+import type { PieceStore } from '../pieces/piece-store.ts';
 
 /** Writes verified pieces, and ends each full group at once. */
 export function writePieces(store: PieceStore, pieces: ReadonlyMap<number, Uint8Array>): void {

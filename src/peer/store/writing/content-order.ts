@@ -1,6 +1,6 @@
 import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Answers } from '../../../runtime/threads/thread-messages.ts';
-import type { WritingCalls } from '../storage-messages.ts';
+import type { WritingCalls } from '../messages/storage-messages.ts';
 import type { OpenContents } from './open-contents.ts';
 
 type Answer = (...parameters: readonly unknown[]) => unknown;

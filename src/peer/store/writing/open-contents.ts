@@ -3,11 +3,11 @@ import type { Scope } from '../../../runtime/scope.ts';
 import type { FileCalls } from '../../disk/disk-files.ts';
 import type { Place } from '../../disk/place.ts';
 import type { StateTable } from '../../disk/state-table.ts';
-import { passInfo } from '../content-info.ts';
-import type { PeerDatabase } from '../database.ts';
-import { PieceStore } from '../piece-store.ts';
-import { type ContentToOpen, notOpen, type OpenedContent } from '../storage-messages.ts';
-import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../versions/records.ts';
+import { passInfo } from '../base/content-info.ts';
+import type { PeerDatabase } from '../database/database.ts';
+import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../database/version-records.ts';
+import { type ContentToOpen, notOpen, type OpenedContent } from '../messages/storage-messages.ts';
+import { PieceStore } from '../pieces/piece-store.ts';
 import { type Opener, openParts } from './open-parts.ts';
 import { type ContentParts, WritableContent, type Writer } from './writable-content.ts';
 

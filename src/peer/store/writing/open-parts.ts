@@ -10,15 +10,15 @@ import { DiskFiles, type DiskFilesOptions, type FileCalls } from '../../disk/dis
 import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-points.ts';
 import type { StateTable } from '../../disk/state-table.ts';
 import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
-import { AppliedManifest } from '../applied-manifest.ts';
-import { infoSavedAs } from '../content-info.ts';
-import type { PeerDatabase, Saved } from '../database.ts';
-import { earlierVersions } from '../earlier-version.ts';
-import { noteFormerFiles } from '../migrations/former-files.ts';
+import { infoSavedAs } from '../base/content-info.ts';
+import type { PeerDatabase, Saved } from '../database/database.ts';
+import { earlierVersions } from '../database/earlier-version.ts';
+import type { ContentToOpen, OpenedContent } from '../messages/storage-messages.ts';
+import { noteFormerFiles } from '../ownership/migrations/former-files.ts';
 import { stillAsHashed } from '../ownership/verified-files.ts';
-import { PieceStore } from '../piece-store.ts';
-import { type Placed, placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
-import type { ContentToOpen, OpenedContent } from '../storage-messages.ts';
+import { AppliedManifest } from '../pieces/applied-manifest.ts';
+import { PieceStore } from '../pieces/piece-store.ts';
+import { type Placed, placeDownload, placedAs, placedAsBefore } from '../pieces/place-content.ts';
 import { type ContentParts, saveManifest, type Writer } from './writable-content.ts';
 
 /** The writing thread, and its other contents. */

@@ -6,11 +6,11 @@ import { type TestContext, test } from 'node:test';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
+import { readMetainfo } from '../base/local-metainfo.ts';
 import { makeTorrent } from '../create-torrent/make-torrent.ts';
-import { PeerDatabase } from '../database.ts';
-import { readMetainfo } from '../local-metainfo.ts';
-import { PieceStore } from '../piece-store.ts';
-import type { ContentToOpen } from '../storage-messages.ts';
+import { PeerDatabase } from '../database/database.ts';
+import type { ContentToOpen } from '../messages/storage-messages.ts';
+import { PieceStore } from '../pieces/piece-store.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { DORMANT_TOGETHER, OpenContents } from './open-contents.ts';
 

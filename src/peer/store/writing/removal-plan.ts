@@ -5,11 +5,11 @@ import { join, relative } from 'node:path';
 import { filesBelow } from '../../disk/files-below.ts';
 import { pathOfPlace } from '../../disk/place.ts';
 import { orNothing } from '../../disk/system-errors.ts';
-import { storedInfo } from '../content-info.ts';
-import type { PeerDatabase } from '../database.ts';
-import { storedVersion } from '../earlier-version.ts';
-import { PlannedFiles } from '../planned-files.ts';
-import type { FurtherFiles, PlannedRemoval, Removal, RemovalEffects } from '../storage-messages.ts';
+import { storedInfo } from '../base/content-info.ts';
+import type { PeerDatabase } from '../database/database.ts';
+import { storedVersion } from '../database/earlier-version.ts';
+import { PlannedFiles } from '../messages/planned-files.ts';
+import type { FurtherFiles, PlannedRemoval, Removal, RemovalEffects } from '../messages/storage-messages.ts';
 import type { OpenContents } from './open-contents.ts';
 
 /** @throws {FileError} */

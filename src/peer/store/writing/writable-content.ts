@@ -11,12 +11,10 @@ import { receivedBytes } from '../../base/zeros.ts';
 import type { DiskFiles } from '../../disk/disk-files.ts';
 import type { DirectWrites } from '../../disk/linux-direct-write.ts';
 import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
-import type { AppliedManifest } from '../applied-manifest.ts';
-import type { PeerDatabase } from '../database.ts';
-import { hasIgnoredLinks } from '../migrations/ignored-links.ts';
-import { hasHash, hashOfPiece } from '../piece-hash.ts';
-import type { PieceStore } from '../piece-store.ts';
-import { requireSpace } from '../require-space.ts';
+import { hasHash, hashOfPiece } from '../base/piece-hash.ts';
+import { unlessFileError } from '../base/unless-file-error.ts';
+import type { PeerDatabase } from '../database/database.ts';
+import { hasIgnoredLinks } from '../database/migrations/ignored-links.ts';
 import type {
   ClaimChoices,
   DeletedKind,
@@ -25,8 +23,10 @@ import type {
   FinishedContent,
   PieceToWrite,
   WritingCalls,
-} from '../storage-messages.ts';
-import { unlessFileError } from '../unless-file-error.ts';
+} from '../messages/storage-messages.ts';
+import type { AppliedManifest } from '../pieces/applied-manifest.ts';
+import type { PieceStore } from '../pieces/piece-store.ts';
+import { requireSpace } from '../pieces/require-space.ts';
 
 /** A group that does not fill up ends this long after its first piece. */
 const GROUP_MS = 2_000;

@@ -3,12 +3,17 @@ import { withBytes } from '../../../runtime/free-buffer.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { type Answers, moving } from '../../../runtime/threads/thread-messages.ts';
 import { bytesOf } from '../../disk/state-table.ts';
-import { storedInfo, takeInfo } from '../content-info.ts';
-import { earlierBlob } from '../earlier-blob.ts';
-import { storedVersion } from '../earlier-version.ts';
-import { openMigrated } from '../migrations/open-migrated.ts';
-import { notOpen, type OpenedContent, type WritingCalls, type WritingThreadOptions } from '../storage-messages.ts';
-import { bytesIn, isUnfinished, recordAt } from '../versions/records.ts';
+import { storedInfo, takeInfo } from '../base/content-info.ts';
+import { earlierBlob } from '../database/earlier-blob.ts';
+import { storedVersion } from '../database/earlier-version.ts';
+import { openMigrated } from '../database/migrations/open-migrated.ts';
+import { bytesIn, isUnfinished, recordAt } from '../database/version-records.ts';
+import {
+  notOpen,
+  type OpenedContent,
+  type WritingCalls,
+  type WritingThreadOptions,
+} from '../messages/storage-messages.ts';
 import { inOrderOfContent } from './content-order.ts';
 import type { OpenContents } from './open-contents.ts';
 import type { WritableContent } from './writable-content.ts';

@@ -2,7 +2,7 @@ import { workerData } from 'node:worker_threads';
 import { Logger } from '../../../runtime/logger.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { answerCalls } from '../../../runtime/threads/answer-calls.ts';
-import type { WritingThreadOptions } from '../storage-messages.ts';
+import type { WritingThreadOptions } from '../messages/storage-messages.ts';
 import { writingCalls } from './writing-calls.ts';
 
 // The thread that writes pieces and owns the database. Only this thread waits for writes to reach a disk.

@@ -2,7 +2,7 @@ import { type ContentLayout, fileSpans } from '../../../bittorrent/content-layou
 import { encodeGaps, type Gap, MAX_GAPS, SK_PARTIAL } from '../../../bittorrent/partial-pieces.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
-import { StoreError, type UserModified } from '../../store/storage-messages.ts';
+import { StoreError, type UserModified } from '../../store/messages/storage-messages.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import type { PeerSession } from '../session/peer-session.ts';
 import type { UploadedContent } from '../uploader.ts';

@@ -8,7 +8,7 @@ import { type Gap, parseGaps, SK_PARTIAL } from '../../../bittorrent/partial-pie
 import { BLOCK_BYTES, type Block, encodeExtended, HAVE_NONE } from '../../../bittorrent/peer-wire.ts';
 import { TcpPeerTransport } from '../../base/transport/tcp-peer-transport.ts';
 import { peer, reached, type TestManager } from '../../content/testing/test-managers.ts';
-import { RECHECK_MS } from '../../store/ownership/sealed-files.ts';
+import { RECHECK_MS } from '../../store/base/sealed-files.ts';
 import {
   assertCopy,
   assertNoBlame,

@@ -1,7 +1,7 @@
 import { ALLOWED_FAST_PIECES, allowedFastPieces } from '../../../bittorrent/allowed-fast.ts';
 import { ALLOWED_FAST, type Block, CHOKE, UNCHOKE } from '../../../bittorrent/peer-wire.ts';
 import { parseIp } from '../../../net/address.ts';
-import { sha1 } from '../../store/local-metainfo.ts';
+import { sha1 } from '../../store/base/local-metainfo.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import { UploadQueue } from '../exchange/upload-queue.ts';
 import type { RemotePieces } from '../picking/remote-pieces.ts';

@@ -4,7 +4,7 @@ import type { Metainfo } from '../../../bittorrent/metainfo.ts';
 import { decompress, readBody } from '../../../net/http/reply-body.ts';
 import { withTimeLimits } from '../../../net/http/time-limits.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { readMetainfo } from '../../store/local-metainfo.ts';
+import { readMetainfo } from '../../store/base/local-metainfo.ts';
 import { retryAfterMs } from './range-reply.ts';
 import { WebClient } from './web-client.ts';
 import { asWebError, SILENCE_MS, statusError, WebError } from './web-error.ts';

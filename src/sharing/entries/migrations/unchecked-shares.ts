@@ -8,9 +8,9 @@ import { PrivatePaths, statsOf } from '../../../peer/disk/tree/private-paths.ts'
 import { ReceivedLog, readReceived } from '../../../peer/disk/tree/received-items.ts';
 import { realPathOf } from '../../../peer/disk/tree/source-links.ts';
 import { foldersAbove } from '../../../peer/disk/tree/ticks.ts';
-import type { Content } from '../../../peer/store/database.ts';
-import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
-import { readOtherDatabase } from '../../../peer/store/stored-downloads.ts';
+import { readMetainfo } from '../../../peer/store/base/local-metainfo.ts';
+import type { Content } from '../../../peer/store/database/database.ts';
+import { readOtherDatabase } from '../../../peer/store/database/stored-downloads.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { endsStep, inSlices, type Steps } from '../../../runtime/steps.ts';
 import { reasonToHold } from '../reason-to-hold.ts';

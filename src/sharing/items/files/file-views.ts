@@ -1,5 +1,5 @@
 import { pieceBytes } from '../../../bittorrent/content-layout.ts';
-import type { FileConditions } from '../../../peer/store/storage-messages.ts';
+import type { FileConditions } from '../../../peer/store/messages/storage-messages.ts';
 import type { Download } from '../../../peer/swarm/download.ts';
 import type { FileStatus } from '../../base/peer-control.ts';
 

@@ -3,7 +3,7 @@
 
 import { NO_FOLDER } from '../../../bittorrent/files/file-columns.ts';
 import type { FileTable } from '../../../bittorrent/files/file-table.ts';
-import type { FileConditions } from '../../../peer/store/storage-messages.ts';
+import type { FileConditions } from '../../../peer/store/messages/storage-messages.ts';
 import type { Download } from '../../../peer/swarm/download.ts';
 import { notFound } from './file-choice.ts';
 import { bytesOfFile } from './file-views.ts';

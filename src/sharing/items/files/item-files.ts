@@ -6,7 +6,7 @@ import { relative, sep } from 'node:path';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
 import { type AddedFiles, findAddedFiles } from '../../../peer/disk/added-files.ts';
 import { findUserFile, type ReadableFile } from '../../../peer/disk/user-file.ts';
-import type { FileConditions } from '../../../peer/store/storage-messages.ts';
+import type { FileConditions } from '../../../peer/store/messages/storage-messages.ts';
 import type { Download } from '../../../peer/swarm/download.ts';
 import type { Entry } from '../../entries/entry.ts';
 import { bytesOfFile, type FilesPage, fileViews } from './file-views.ts';

@@ -1,8 +1,8 @@
 import { contentBytes } from '../../../bittorrent/content-layout.ts';
 import { encodeMetainfo } from '../../../bittorrent/metainfo-create.ts';
 import type { Manifest, ManifestInfo } from '../../../peer/base/manifest/manifest.ts';
-import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
-import type { StoreError } from '../../../peer/store/storage-messages.ts';
+import { readMetainfo } from '../../../peer/store/base/local-metainfo.ts';
+import type { StoreError } from '../../../peer/store/messages/storage-messages.ts';
 import { StreamEndedError, streamContent } from '../../../peer/swarm/content-stream.ts';
 import type { Download } from '../../../peer/swarm/download.ts';
 import { inSlices } from '../../../runtime/steps.ts';

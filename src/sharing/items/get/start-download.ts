@@ -13,7 +13,7 @@ import type { PeerContent } from '../../../peer/content/peer-content.ts';
 import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../../../peer/content/wanted-content.ts';
 import { type Directory, nobodyHas } from '../../../peer/discovery/directory.ts';
 import type { NetworkIds } from '../../../peer/discovery/network/audience.ts';
-import { visibleName } from '../../../peer/store/ownership/saved-name.ts';
+import { visibleName } from '../../../peer/store/database/saved-name.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { realFolder } from '../../base/data-folder/peer-folder.ts';

@@ -2,7 +2,7 @@ import { MAX_WEB_SEEDS } from '../../../bittorrent/bep19.ts';
 import { MAX_TORRENT_URLS } from '../../../bittorrent/magnet.ts';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
 import type { WantedContent } from '../../../peer/content/wanted-content.ts';
-import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../../peer/store/base/local-metainfo.ts';
 
 /** Returns warnings of the web seeds and torrent URLs that `get` was given, and that the content will not use. */
 export function unusedUrlWarnings(wanted: WantedContent, content: PeerContent): string[] {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, globSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { storedDownloads } from '../../../peer/store/stored-downloads.ts';
+import { storedDownloads } from '../../../peer/store/database/stored-downloads.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { lastingFolder } from '../../base/data-folder/peer-folder.ts';
 import { runningCommands } from '../../base/data-folder/running-commands.ts';

@@ -3,13 +3,13 @@
 
 import { join } from 'node:path';
 import { FolderInUseError, lockFolder } from '../../../peer/disk/folder-lock.ts';
-import type { moveDownload as MoveDownload } from '../../../peer/store/move-download.ts';
+import type { moveDownload as MoveDownload } from '../../../peer/store/database/move-download.ts';
 import {
   isBetter,
   type StoredDownload,
   storedDownloads,
   storedRequests,
-} from '../../../peer/store/stored-downloads.ts';
+} from '../../../peer/store/database/stored-downloads.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { downloadsFolder, lastingFolder, realFolder } from '../../base/data-folder/peer-folder.ts';
 import { CommandNote, type Item } from '../../base/data-folder/running-commands.ts';
@@ -110,7 +110,7 @@ export class UserMemory {
     this.#reservations.add(names.join());
     if (from === undefined) return;
     // Few downloads ever move.
-    const { moveDownload, prepareMove } = await import('../../../peer/store/move-download.ts');
+    const { moveDownload, prepareMove } = await import('../../../peer/store/database/move-download.ts');
     const lock = this.#isBackground ? undefined : await lockBackground(from, path, this.#scope);
     try {
       const keepsRows = other !== undefined && this.#isBackground;

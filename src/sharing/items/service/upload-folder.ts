@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { checkPath, TorrentPathError } from '../../../bittorrent/torrent-paths.ts';
 import { LOCAL_PATHS } from '../../../peer/disk/local-paths.ts';
-import { MAX_SAME_NAME, numberedName } from '../../../peer/store/ownership/saved-name.ts';
+import { MAX_SAME_NAME, numberedName } from '../../../peer/store/database/saved-name.ts';
 import { renamePatiently, renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import type { RandomSource } from '../../../runtime/random-source.ts';
 import { protectIfLocal } from '../../base/data-folder/local-data.ts';

@@ -68,7 +68,7 @@ async function chosenOf(
   { sha1 }: ContentStatus,
   peer: PeerControl,
 ): Promise<Lack[]> {
-  const { readMetainfo } = await import('../../../peer/store/local-metainfo.ts');
+  const { readMetainfo } = await import('../../../peer/store/base/local-metainfo.ts');
   const { fileFilter } = await import('../../../peer/base/file-filter.ts');
   const { name, withheld = [] } = readMetainfo(await peer.torrent(sha1)).info;
   const entries = withheld.map((path) => ({ path: [name, ...path.split('/')] }));

@@ -6,7 +6,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
 import type { NetworkIds } from '../../../peer/discovery/network/audience.ts';
-import type { Jobs } from '../../../peer/store/jobs.ts';
+import type { Jobs } from '../../../peer/store/database/jobs.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
 import type { NetworkIds } from '../../../peer/discovery/network/audience.ts';
-import type { Jobs } from '../../../peer/store/jobs.ts';
+import type { Jobs } from '../../../peer/store/database/jobs.ts';
 import { CHANGES } from '../../../peer/store/storage.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { firstAfter, Wakeup } from '../../../runtime/wakeup.ts';

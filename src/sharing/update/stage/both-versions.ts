@@ -6,8 +6,8 @@ import { type RenamedPaths, storablePaths } from '../../../peer/disk/disk-names.
 import type { Place } from '../../../peer/disk/place.ts';
 import { parentOf } from '../../../peer/disk/slashed-paths.ts';
 import { isLikeWorkFolder, mayBeWorkFolder } from '../../../peer/disk/tree/own-names.ts';
-import { infoSavedAs, storedInfo, takeInfo } from '../../../peer/store/content-info.ts';
-import type { LiveRecord, VersionRecord } from '../../../peer/store/versions/records.ts';
+import { infoSavedAs, storedInfo, takeInfo } from '../../../peer/store/base/content-info.ts';
+import type { LiveRecord, VersionRecord } from '../../../peer/store/database/version-records.ts';
 import type { LiveFiles } from './live-files.ts';
 import { LiveVersion } from './live-version.ts';
 import { LocalVersion } from './local-version.ts';

@@ -7,9 +7,12 @@ import { hasOnlyFiles } from '../../../peer/disk/has-only-files.ts';
 import type { Place } from '../../../peer/disk/place.ts';
 import { parentOf, withParents } from '../../../peer/disk/slashed-paths.ts';
 import type { Tree } from '../../../peer/disk/tree/tree.ts';
-import { changedIn } from '../../../peer/store/database.ts';
-import { compareStamp, EDITED, markIn, USER_MODIFIED } from '../../../peer/store/ownership/file-stamp.ts';
-import { isGivenBack, parseRecord, TOP_FOLDER } from '../../../peer/store/ownership/made-record.ts';
+import { compareStamp, EDITED, markIn, USER_MODIFIED } from '../../../peer/store/base/file-stamp.ts';
+import { isGivenBack, parseRecord, TOP_FOLDER } from '../../../peer/store/base/made-record.ts';
+import { hashOfPiece } from '../../../peer/store/base/piece-hash.ts';
+import { changedIn } from '../../../peer/store/database/database.ts';
+import { entryReader } from '../../../peer/store/database/file-entries.ts';
+import type { LiveRecord } from '../../../peer/store/database/version-records.ts';
 import {
   type FolderOwner,
   type Owner,
@@ -17,9 +20,6 @@ import {
   ownerOfFolder,
   recognized,
 } from '../../../peer/store/ownership/owner.ts';
-import { hashOfPiece } from '../../../peer/store/piece-hash.ts';
-import { entryReader } from '../../../peer/store/versions/file-entries.ts';
-import type { LiveRecord } from '../../../peer/store/versions/records.ts';
 import type { LiveFiles, Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
 import { type HasHole, hasPublishedBytes, spansOf } from './piece-check.ts';

@@ -8,9 +8,9 @@ import type { Place } from '../../../peer/disk/place.ts';
 import { refusedLinks, type TorrentTree, torrentTree } from '../../../peer/disk/tree/torrent-tree.ts';
 import type { NotCopied, Tree, TreeFolder, TreeLink } from '../../../peer/disk/tree/tree.ts';
 import { wantedTree } from '../../../peer/disk/tree/wanted-tree.ts';
-import { storedInfo } from '../../../peer/store/content-info.ts';
-import { PartNames } from '../../../peer/store/part-names.ts';
-import type { VersionRecord } from '../../../peer/store/versions/records.ts';
+import { storedInfo } from '../../../peer/store/base/content-info.ts';
+import { PartNames } from '../../../peer/store/base/part-names.ts';
+import type { VersionRecord } from '../../../peer/store/database/version-records.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 
 /** A version of a content with the paths that its files have in one place. */

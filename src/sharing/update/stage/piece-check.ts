@@ -4,7 +4,7 @@ import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { hashChunk } from '../../../peer/base/manifest/chunker.ts';
 import { type Manifest, ZEROS } from '../../../peer/base/manifest/manifest.ts';
 import { areZeros } from '../../../peer/disk/holes.ts';
-import { hashOfPiece, isZeroPiece } from '../../../peer/store/piece-hash.ts';
+import { hashOfPiece, isZeroPiece } from '../../../peer/store/base/piece-hash.ts';
 
 /** Fills `into` from a file, given by its index. Returns false if it cannot. */
 export type ReadFile = (index: number, offset: number, into: Uint8Array) => boolean;

@@ -3,7 +3,7 @@ import { FOLDER_MARK, linkMark, type WantedAttributes } from '../../../peer/disk
 import { parentOf, withParents } from '../../../peer/disk/slashed-paths.ts';
 import type { TreeFolder, TreeLink } from '../../../peer/disk/tree/tree.ts';
 import { isPublishers } from '../../../peer/store/ownership/owner.ts';
-import { modeOfCopy } from '../../../peer/store/source-attributes.ts';
+import { modeOfCopy } from '../../../peer/store/pieces/source-attributes.ts';
 import { currentUmask } from '../../../runtime/files/umask.ts';
 import type { ArrivingFile, Change, Displaced, Touched, TouchedFile } from '../switch/change.ts';
 import { hasMark, stampedMark } from '../work-folders/stamps.ts';

@@ -1,17 +1,17 @@
 import { Bitfield } from '../../../peer/base/bitfield.ts';
 import { unwantedFiles } from '../../../peer/base/file-choice.ts';
 import { type Place, pathOfPlace } from '../../../peer/disk/place.ts';
-import { passInfo } from '../../../peer/store/content-info.ts';
-import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
-import type { Lease } from '../../../peer/store/pool/thread-pool.ts';
-import type { Storage } from '../../../peer/store/storage.ts';
+import { passInfo } from '../../../peer/store/base/content-info.ts';
+import { readMetainfo } from '../../../peer/store/base/local-metainfo.ts';
+import { bytesIn, type VersionRecord } from '../../../peer/store/database/version-records.ts';
 import {
   type ClaimedFiles,
   type ContentToOpen,
   type OpenContent,
   toStoreError,
-} from '../../../peer/store/storage-messages.ts';
-import { bytesIn, type VersionRecord } from '../../../peer/store/versions/records.ts';
+} from '../../../peer/store/messages/storage-messages.ts';
+import type { Lease } from '../../../peer/store/pool/thread-pool.ts';
+import type { Storage } from '../../../peer/store/storage.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { moving, type ParametersOf, type ResultOf } from '../../../runtime/threads/thread-messages.ts';
 import type { HandOver } from './hand-over.ts';

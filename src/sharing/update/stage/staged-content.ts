@@ -2,15 +2,15 @@ import type { Bitfield } from '../../../peer/base/bitfield.ts';
 import type { PieceSpan } from '../../../peer/base/needed-bytes.ts';
 import { sentBytes } from '../../../peer/base/zeros.ts';
 import type { ContentStorage, ExternalStorage } from '../../../peer/store/content-storage.ts';
-import { type ChunkFindings, NO_FINDINGS, type Sought } from '../../../peer/store/reuse/earlier-messages.ts';
-import type { EarlierPart } from '../../../peer/store/reuse/recipes.ts';
 import type {
   ArrivedPiece,
   ClaimChoices,
   ClaimedFiles,
   ContentToOpen,
   OpenContent,
-} from '../../../peer/store/storage-messages.ts';
+} from '../../../peer/store/messages/storage-messages.ts';
+import { type ChunkFindings, NO_FINDINGS, type Sought } from '../../../peer/store/reuse/earlier-messages.ts';
+import type { EarlierPart } from '../../../peer/store/reuse/recipes.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/threads/thread-messages.ts';
 import type { LockedPlace } from './locked-place.ts';
 

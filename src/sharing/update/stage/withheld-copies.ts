@@ -8,7 +8,7 @@ import { databaseOf } from '../../../peer/disk/databases/database-files.ts';
 import { FOLDER_MARK, linkMark, lstat } from '../../../peer/disk/real-tree.ts';
 import { withParents } from '../../../peer/disk/slashed-paths.ts';
 import { orNothing } from '../../../peer/disk/system-errors.ts';
-import { storedInfo } from '../../../peer/store/content-info.ts';
+import { storedInfo } from '../../../peer/store/base/content-info.ts';
 import { isPublishers } from '../../../peer/store/ownership/owner.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';

@@ -3,7 +3,7 @@
 
 import type { FileOnDisk } from '../../../peer/disk/files-below.ts';
 import type { Place } from '../../../peer/disk/place.ts';
-import type { FurtherFiles, RemovalEffects } from '../../../peer/store/storage-messages.ts';
+import type { FurtherFiles, RemovalEffects } from '../../../peer/store/messages/storage-messages.ts';
 import { ReplacedFolders } from '../work-folders/replaced-folders.ts';
 import { VersionFolders } from '../work-folders/version-folders.ts';
 import { mainWorkFolder } from '../work-folders/work-disks.ts';

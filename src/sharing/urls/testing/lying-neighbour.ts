@@ -5,7 +5,7 @@ import { encodeManifest } from '../../../peer/base/manifest/encode-manifest.ts';
 import type { Attributes } from '../../../peer/base/manifest/manifest.ts';
 import { stateTable } from '../../../peer/disk/state-table.ts';
 import { parsedState } from '../../../peer/disk/stored-state.ts';
-import { readMetainfo } from '../../../peer/store/local-metainfo.ts';
+import { readMetainfo } from '../../../peer/store/base/local-metainfo.ts';
 import { inProcessScope } from '../../../peer/store/testing/in-process-machine.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { Peer } from '../../items/peer.ts';

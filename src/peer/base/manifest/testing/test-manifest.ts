@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import type { TorrentInfo } from '../../../../bittorrent/metainfo.ts';
 import { encodeInfo, encodeMetainfo, planContent } from '../../../../bittorrent/metainfo-create.ts';
 import { POSIX_PATHS } from '../../../../bittorrent/torrent-paths.ts';
-import { readMetainfo } from '../../../store/local-metainfo.ts';
+import { readMetainfo } from '../../../store/base/local-metainfo.ts';
 import { encodeManifest, type ManifestParts } from '../encode-manifest.ts';
 import type { Attributes, Manifest, ManifestFolder, ManifestLink } from '../manifest.ts';
 import { parseManifest } from '../parse-manifest.ts';

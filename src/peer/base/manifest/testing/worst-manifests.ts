@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto';
 import { encodeInfo, encodeMetainfo, planContent } from '../../../../bittorrent/metainfo-create.ts';
 import { POSIX_PATHS } from '../../../../bittorrent/torrent-paths.ts';
-import { readMetainfo } from '../../../store/local-metainfo.ts';
+import { readMetainfo } from '../../../store/base/local-metainfo.ts';
 import { encodeManifest } from '../encode-manifest.ts';
 import { MAX_CHUNKS, MAX_TREE_BYTES, MAX_TREE_ENTRIES, type ManifestLink, ZEROS } from '../manifest.ts';
 import { TEST_MTIME_US } from './test-manifest.ts';

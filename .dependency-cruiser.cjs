@@ -44,6 +44,14 @@ const LAYERS = {
   'tracker/db-manager': ['sql', 'users', 'migrations', 'tables', 'loading|listing|dumps|backup'],
   'tracker/threads': ['inspection|https|readers', 'serve'],
   peer: ['base', 'disk', 'store', 'swarm', 'discovery', 'content'],
+  'peer/store': [
+    'base',
+    'database',
+    'messages',
+    'pool|ownership',
+    'pieces|hashing|reading|reuse|create-torrent',
+    'writing|pool-work',
+  ],
   sharing: ['base', 'machines', 'versions', 'urls|update', 'entries', 'follow', 'paths', 'send', 'classroom', 'items'],
   cli: ['terminal', 'options', 'tracker-client|processes', 'instance|peer', 'admin|service'],
 };
@@ -65,6 +73,7 @@ const allInLayers = (folder, ...entryPoints) => ({
 });
 
 const CLIENT = '^src/peer/client\\.ts$';
+const STORE_ENTRY_POINTS = '^src/peer/store/(storage|content-storage|placed-content)\\.ts$';
 const TRACKER_ENTRY_POINTS = '^src/tracker/(tracker|start-tracker)\\.ts$';
 
 module.exports = {
@@ -136,6 +145,13 @@ module.exports = {
       severity: 'error',
       from: { path: layer('peer') },
       to: { path: CLIENT },
+    },
+    allInLayers('peer/store', STORE_ENTRY_POINTS),
+    {
+      name: 'store-layers-do-not-import-its-entry-points',
+      severity: 'error',
+      from: { path: layer('peer/store/[^/]+') },
+      to: { path: STORE_ENTRY_POINTS },
     },
     allInLayers('sharing'),
     allInLayers('tracker', TRACKER_ENTRY_POINTS),

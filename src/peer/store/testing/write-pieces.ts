@@ -1,6 +1,6 @@
 import type { PieceStore } from '../pieces/piece-store.ts';
 
-/** Writes verified pieces, and ends each full group at once. */
+/** Writes verified pieces, and ends each full group immediately. */
 export function writePieces(store: PieceStore, pieces: ReadonlyMap<number, Uint8Array>): void {
   store.writer.write(pieces, () => {
     if (store.isGroupFull) store.flush();

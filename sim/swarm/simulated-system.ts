@@ -32,6 +32,7 @@ const STAND_INS: Record<string, string> = {
 const LOADED_LATER = [
   'peer/store/writing/open-contents.ts',
   'peer/base/manifest/chunker.ts',
+  'sharing/update/stage/stage.ts',
   'sharing/items/get/web-downloads.ts',
   'sharing/items/share/previews/previews.ts',
 ];

@@ -6,7 +6,7 @@ import { type Lease, lease, poolOf, withLease } from '../../peer/store/pool/thre
 import type { Storage } from '../../peer/store/storage.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { workerUrl } from '../../runtime/threads/worker-url.ts';
-import { Stage, type StageOptions } from './stage/stage.ts';
+import type { Stage, StageOptions } from './stage/stage.ts';
 import type { StageCalls } from './stage/stage-calls.ts';
 import type { RemovalCalls, UpdateFileKind } from './switch/removal-calls.ts';
 
@@ -38,6 +38,8 @@ export class Updates implements StorageExtension {
    */
   async stage(place: Place, retire: StageOptions['retire']): Promise<Stage> {
     const { clock, logger } = this.#scope;
+    // Most peers never update anything.
+    const { Stage } = await import('./stage/stage.ts');
     const thread = lease<StageCalls>(this.#scope, 'stage');
     const mounts = await thread.call('lock', place).catch((error) => {
       thread.release();

@@ -1,12 +1,15 @@
+// An unfinished file, a *part*, lies beside its final place under a temporary name: `big.iso.1a2b3c4d.swarmkeeper-part`. The digits
+// are from the sha1, so that two contents never use the same name, and no file of the user has it by chance.
+//
+// The disk alone says which name a file has. If the part exists, it is the download's file, and a file under the final
+// name is the user's. A part counts as this peer's even without a row in MADE, so creating one needs no transaction.
+
 import type { FileTable } from '../../../bittorrent/files/file-table.ts';
 import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { hasName } from '../../../bittorrent/files/table-paths.ts';
 import { shortened } from '../../../bittorrent/repaired-paths.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { FileError, type FilePath } from '../../disk/file-layer.ts';
-
-// An unfinished file, a *part*, lies beside its final place under a temporary name: `big.iso.1a2b3c4d.swarmkeeper-part`. The digits
-// are from the sha1, so that two contents never use the same name, and no file of the user has it by chance.
 
 const PART_ENDING = '.swarmkeeper-part';
 const TAG_DIGITS = 8;

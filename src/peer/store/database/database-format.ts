@@ -43,7 +43,7 @@ export type FileTable = (typeof FILE_TABLES)[number];
  *   its new state may be saved earlier.
  * - SAVED: the name of the content's file or folder, and whether the content was shared from the user's own files.
  *   `follows` is `FollowedLinks`, and NULL if the content is read through no link. A
- *   download has it with `--atomic`. Further bits of `shared` hold `SharedAs`.
+ *   download has it if it is behind a link. Further bits of `shared` hold `SharedAs`.
  * - MADE: the identities of the files that this peer created. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
  * - APPLIED: how much of which manifest the files of a download have got (`Applied`). See also `appliedHash`.

@@ -42,7 +42,7 @@ export function storedVersion(database: PeerDatabase, sha1: string): StoredVersi
   const [metainfo, place, saved] = [database.metainfo(sha1), database.renamed(sha1), database.saved(sha1)];
   if (!metainfo || !place) return undefined;
   const names = { ...(saved && { savedAs: saved.name }), ...(place.paths && { renamed: place.paths }) };
-  // Only the link of `--atomic`: what the user shares through links may lie anywhere.
+  // Only the link of a download: what the user shares through links may lie anywhere.
   const follows = saved?.isShared ? undefined : saved?.follows;
   return { sha1, folder: place.folder, metainfo, ...names, follows, manifest: database.manifest(sha1) };
 }

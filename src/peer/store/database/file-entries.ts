@@ -1,3 +1,6 @@
+// FILE and MADE belong to the path, so that a small change to a large folder writes little. Each version passes their
+// key, `CONTENT.owner`, on to the next. CHUNK stays a plain table by sha1, because users read it.
+
 import { earlierIndex, type FileRun, outsideRuns, reversedRuns } from '../../../bittorrent/files/file-runs.ts';
 import { FILES_PER_ROW, type FileTable } from './database-format.ts';
 import { nextSlots, type Slots, slotOf } from './slots.ts';

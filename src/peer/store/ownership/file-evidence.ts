@@ -1,3 +1,14 @@
+// MADE identifies a file by its birth time. Without an exact one (exFAT, FUSE, a kernel without `statx`), it uses the
+// inode number, which changes with a mount and is reused. A file at a path in MADE then counts as:
+//
+// - this peer's, if it has the times that were recorded last.
+// - `resumed`, if it looks like a partial download. Only its zeros are overwritten, and it is deleted only if every byte
+//   is verified or zero.
+// - the user's otherwise.
+//
+// So two kinds of user's file are mistaken for the download's there. One has the same length and times, to the second.
+// The other, only after a kill, is empty, or has the same length and data in at most one whole piece.
+
 import { type ContentLayout, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import type { Bitfield } from '../../base/bitfield.ts';

@@ -1,7 +1,11 @@
+// Decides whose a file is. Downloads, updates and removal all ask here, and only gather the facts.
+//
+// An update replaces any file that has the published bytes, because it keeps what it replaces. But a file that the user
+// added before a version brought it stays the user's. Hidden files are written only to a folder that this peer created,
+// that was empty, or that is a copy of the content.
+
 import { isNumber } from '../../disk/file-identity.ts';
 import { isGivenBack, type MadeRecord } from '../base/made-record.ts';
-
-// Decides whose a file is. Downloads, updates and removal all ask here, and only gather the facts. ../README.md explains the rules.
 
 /**
  * - `peer`: this peer created it, and it has no byte of the user. It may be changed and deleted.

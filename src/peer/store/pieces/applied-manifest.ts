@@ -1,3 +1,7 @@
+// APPLIED records which manifest was applied, so nothing is applied twice, and the user's later changes stay. A new
+// manifest touches only the files in which it differs, and widens the rights of other users only if the published mode
+// has changed.
+
 import { join } from 'node:path';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';

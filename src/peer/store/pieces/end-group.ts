@@ -1,5 +1,9 @@
 // Ends a group of pieces: syncs its files, writes its rows, and renames the files that are complete. `index` is a file's
 // index in the torrent.
+//
+// A file is finished in this order: set attributes, sync, write rows, rename, record the new state. After a crash before
+// the last step, it looks edited and is hashed again. The next group fills while one is synced in the background, and a
+// failed sync loses both, because the system reports an error only once.
 
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { Scope } from '../../../runtime/scope.ts';

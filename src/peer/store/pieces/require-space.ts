@@ -23,7 +23,7 @@ export interface SpaceQuery {
 
 /**
  * Refuses a download that cannot fit, before it fills the disk. The user cannot overrule this, so it counts the least
- * that the files can take. A write may still find the disk full.
+ * that the files can take. A write may still find the disk full. ZFS and Btrfs are not checked, because they may compress.
  * @throws {FileError} DISK_FULL
  */
 export function* requireSpace(query: SpaceQuery): Steps {

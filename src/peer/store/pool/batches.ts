@@ -3,7 +3,8 @@ export const BATCH_BYTES = 4 * 1024 * 1024;
 
 /**
  * Passes pieces to a thread, several in one call, because each message costs both threads time. An idle thread gets its
- * pieces at the end of this turn. For a busy one they gather until it is done, or until they fill a batch.
+ * pieces at the end of this turn. For a busy one they gather until it is done, or until they fill a batch. No timer
+ * gathers them, because other peers may be waiting for them.
  */
 export class Batches<Piece, Result> {
   readonly #send: (pieces: Piece[]) => Promise<readonly Result[]>;

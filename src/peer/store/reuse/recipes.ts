@@ -73,7 +73,7 @@ export interface Namesake {
 export class Recipes {
   /** By file index. */
   readonly namesakes = new Map<number, Namesake>();
-  /** By piece: all that its staged files seem to lack of it. */
+  /** By piece: what an `ExternalStorage` seems to lack of it. */
   gaps = new Map<number, PieceSpan>();
   readonly #layout: ContentLayout;
   readonly #have: Bitfield;

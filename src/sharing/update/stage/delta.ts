@@ -1,3 +1,7 @@
+// Only a follower knows of all edits (`trustsRecords`). Any other update compares each file's state with its record, at
+// its start and again before the switch. Without padding, a file that changes its length shifts all later pieces. Their
+// files are then in the delta, and are hashed where they are.
+
 import { commonFiles } from '../../../bittorrent/files/compare-tables.ts';
 import {
   earlierIndex,

@@ -1,3 +1,6 @@
+// A name that only changes its case is a new name, even on a disk that ignores case. A file with another hard link keeps
+// its mode and time; if the publisher changes these, a copy replaces it.
+
 import { MODE_BITS } from '../../../peer/base/manifest/manifest.ts';
 import { FOLDER_MARK, linkMark, type WantedAttributes } from '../../../peer/disk/real-tree.ts';
 import { parentOf, withParents } from '../../../peer/disk/slashed-paths.ts';

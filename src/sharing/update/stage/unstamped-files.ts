@@ -1,5 +1,5 @@
 // A stamp shows an edit that keeps the length and the time of a hidden file (../work-folders/stamps.ts). The
-// files of an interrupted switch or revert have none, and neither have those that 0.8.0 has hidden. So they are hashed
+// files of an interrupted switch or revert have none, and any file may lack one. So they are hashed
 // before anything deletes them.
 
 import { join } from 'node:path';

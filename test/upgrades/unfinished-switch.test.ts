@@ -22,9 +22,26 @@ import { releaseOf, sourceOf } from './releases.ts';
 
 if (existsSync('/dev/shm')) process.env.TMPDIR = '/dev/shm';
 
+/** Returns that class of an earlier release, with today's names for what `TestPlace` uses. */
 async function lockedPlaceOf(release: string, folder: string): Promise<typeof LockedPlace> {
   const source = await sourceOf(releaseOf(release));
-  return (await import(join(source, 'src/peer', folder, 'locked-place.ts'))).LockedPlace;
+  const { LockedPlace: Earlier } = await import(join(source, 'src/peer', folder, 'locked-place.ts'));
+  return class extends Earlier {
+    async open(old, next) {
+      const opened = await super.open({ ...old, chunks: old.pieceOffsets }, next);
+      return { ...opened, unverified: opened.doubtful };
+    }
+
+    write(piece, bytes) {
+      return super.put(piece, bytes);
+    }
+
+    async finish(version) {
+      const finished = await super.finish(version);
+      if ('lost' in finished) return finished;
+      return { ...finished, record: { ...finished.record, pieceOffsets: finished.record.chunks } };
+    }
+  };
 }
 
 const EARLIER = {

@@ -8,7 +8,7 @@ import { hasBatchedCalls } from '../../../net/platform.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { inSoak } from '../../../runtime/testing/variants.ts';
 
-const SOURCE = join(import.meta.dirname, '../..');
+const SOURCE = join(import.meta.dirname, '../../..');
 const sources = globSync('**/*.ts', { cwd: SOURCE })
   .filter((path) => !/\.test\.ts$|testing/.test(path))
   .map((path) => ({ path, text: readFileSync(join(SOURCE, path), 'utf8') }));

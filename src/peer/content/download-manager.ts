@@ -14,11 +14,11 @@ import type { PeerLink, PeerLinkEvents, PeerListener, PeerTransport } from '../b
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { groupNotCopied } from '../disk/tree/not-copied.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import { infoSavedAs } from '../store/content-info.ts';
-import { readMetainfo } from '../store/local-metainfo.ts';
+import { infoSavedAs } from '../store/base/content-info.ts';
+import { readMetainfo } from '../store/base/local-metainfo.ts';
+import type { OpenContent, Purpose } from '../store/messages/storage-messages.ts';
 import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
-import type { OpenContent, Purpose } from '../store/storage-messages.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import { Handshakes } from '../swarm/connecting/handshakes.ts';
@@ -284,7 +284,7 @@ export class DownloadManager implements ContentHost {
       content,
       transfer: {
         earlier:
-          opened.have.isFull && !opened.isStaged
+          opened.have.isFull && !opened.isExternal
             ? undefined
             : this.#earlierVersions(content, options.replaces, opened.earlier),
         webSeeds,
@@ -390,10 +390,12 @@ export class DownloadManager implements ContentHost {
     const isSequential = choices?.sequential;
     const wanted = { sha1, folder, metainfo, manifest, saveAs, follows, copies, hashed, purpose, isSequential };
     const version = versions.known.pinnedKey === undefined ? undefined : versions.known.stored;
-    const opened = await this.storage.open({ ...wanted, version, replaces: options.replaces }, info.pieceCount);
+    const opened = await this.storage
+      .of(sha1)
+      .open({ ...wanted, version, replaces: options.replaces }, info.pieceCount);
     if (!choices?.wants) return opened;
     const unwanted = unwantedFiles(info, choices.wants);
-    await this.storage.choose(sha1, unwanted);
+    await this.storage.of(sha1).choose(unwanted);
     return { ...opened, unwanted };
   }
 
@@ -416,8 +418,8 @@ export class DownloadManager implements ContentHost {
     const sha1s = replaces ? [replaces] : namesakes;
     if (sha1s.length === 0) return undefined;
     const load = (each: string) => this.storage.storedVersion(each);
-    const staged = this.storage.staged(sha1);
-    return new EarlierVersions({ scope, sha1s, isSuccessor: replaces !== undefined, load, staged });
+    const external = this.storage.external(sha1);
+    return new EarlierVersions({ scope, sha1s, isSuccessor: replaces !== undefined, load, external });
   }
 
   /** @param claimedName what a peer calls the content, which counts only if we know no name */

@@ -16,9 +16,9 @@ import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
 import type { Audience } from '../discovery/network/audience.ts';
 import type { Place } from '../disk/place.ts';
-import { readMetainfo } from '../store/local-metainfo.ts';
+import { readMetainfo } from '../store/base/local-metainfo.ts';
+import type { StoreError } from '../store/messages/storage-messages.ts';
 import { CHANGES, type Storage } from '../store/storage.ts';
-import type { StoreError } from '../store/storage-messages.ts';
 import { Candidates, type KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { LinkOwner } from '../swarm/connecting/link-owner.ts';
 import type { Download, DownloadEvent } from '../swarm/download.ts';
@@ -55,7 +55,7 @@ export interface ContentHost {
   readonly scope: Scope;
   readonly peerId: Uint8Array;
   readonly address: PeerEndpoint | undefined;
-  readonly storage: Pick<Storage, 'saveVersion' | 'staged'>;
+  readonly storage: Pick<Storage, 'saveVersion' | 'external'>;
   /** Opens the files of a content. @returns undefined if it has closed meanwhile @throws {StoreError} */
   openDownload(content: PeerContent, options: AddOptions): Promise<Download | undefined>;
   /** Returns a search for its metadata (BEP 9), which is not started. */
@@ -209,7 +209,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
 
   /** Whether its staged files are being put in place. */
   get isSwitching(): boolean {
-    return this.#manager.storage.staged(this.sha1)?.isSwitching ?? false;
+    return this.#manager.storage.external(this.sha1)?.isSwitching ?? false;
   }
 
   /** Whether the user has yet to look at its files and decide. */

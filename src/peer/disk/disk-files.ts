@@ -36,12 +36,12 @@ import {
   type WrittenFile,
 } from './file-layer.ts';
 import { hasOnlyFiles } from './has-only-files.ts';
-import { type PunchHole, writeParts } from './holes.ts';
 import { openNew, type Preallocate, SAFE_FLAGS, setLength, writeNew } from './new-file.ts';
 import { requireClosed } from './open-files.ts';
 import { RealFolders } from './real-folders.ts';
 import { type RenameCall, renameIfFree } from './rename-file.ts';
 import { orNothing } from './system-errors.ts';
+import { type WriteCalls, writeBytes } from './write-bytes.ts';
 
 /** Files kept open at the same time. The least recently used one is closed first. */
 export const MAX_OPEN_FILES = 128;
@@ -65,24 +65,17 @@ export interface DiskFilesOptions {
 }
 
 /** System calls that Node does not offer (linux-file-calls.ts). */
-export interface FileCalls {
+export interface FileCalls extends WriteCalls {
   /** Syncs the whole file system of a descriptor, which covers many files in one call. Returns false if it cannot. */
   readonly syncFileSystem?: (fd: number, folder: string) => boolean;
   readonly syncFileSystemInBackground?: (fd: number, folder: string) => Promise<boolean>;
   readonly preallocate?: Preallocate;
-  readonly punchHole?: PunchHole;
   readonly renameNoReplace?: RenameCall;
-  /** Starts writing cached data of a file to the disk, without waiting. */
-  readonly startWriting?: (fd: number, offset: number, bytes: number) => void;
-  /** Writes to an open file past the page cache. Returns false if the bytes must be written in the usual way. */
-  readonly writeDirectly?: (fd: number, offset: number, bytes: Uint8Array) => boolean;
   /** Reads from an open file without waiting for the disk, or throws. Returns the number of bytes. */
   readonly read?: (fd: number, into: Uint8Array, offset: number) => number;
 }
 
 const PLAIN_FILE: NewFile = { mode: 0o666 };
-/** Shorter writes are left to the system, which combines them until the next sync. */
-const START_WRITING_FROM_BYTES = 256 * 1024;
 
 /**
  * From this many files on, sync the whole file system in one call. This measured 20 times as fast for 1,000 files of
@@ -134,7 +127,7 @@ export class DiskFiles implements FileLayer {
   }
 
   stat(path: FilePath): FileState | undefined {
-    const stats = this.#look(this.#locate(path), requireFile);
+    const stats = this.#stat(this.#locate(path), requireFile);
     return stats && stateOf(stats);
   }
 
@@ -142,7 +135,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locate(path);
     const { fullPath } = file;
     return this.#guard(fullPath, () => {
-      const stats = this.#folders.has(file) ? file.look(fullPath, { throwIfNoEntry: false }) : undefined;
+      const stats = this.#folders.has(file) ? file.stat(fullPath, { throwIfNoEntry: false }) : undefined;
       if (stats) requireFile(fullPath, stats);
       return stats?.size;
     });
@@ -151,7 +144,7 @@ export class DiskFiles implements FileLayer {
   identify(path: FilePath, kind: 'file' | 'folder' = 'file'): FileIdentity | undefined {
     const file = this.#locate(path);
     return this.#guard(file.fullPath, () => {
-      const stats = this.#look(file, kind === 'file' ? requireFile : requireFolder);
+      const stats = this.#stat(file, kind === 'file' ? requireFile : requireFolder);
       if (!stats) return undefined;
       const owner = Number(stats.uid);
       const isOfStranger = owner !== (process.geteuid?.() ?? owner) && owner !== statSync(file.folder).uid;
@@ -161,7 +154,7 @@ export class DiskFiles implements FileLayer {
 
   remove(path: FilePath): void {
     const file = this.#locateToChange(path);
-    if (!this.#look(file, requireFile)) return;
+    if (!this.#stat(file, requireFile)) return;
     this.#guard(file.fullPath, () => {
       this.#forget(file.fullPath);
       unlinkSync(file.fullPath);
@@ -184,7 +177,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locateToChange(path);
     const { fullPath, folder } = file;
     this.#guard(fullPath, () => {
-      if (!this.#look(file)?.isDirectory() || readdirSync(fullPath).length > 0) return;
+      if (!this.#stat(file)?.isDirectory() || readdirSync(fullPath).length > 0) return;
       this.#folders.forget();
       rmdirSync(fullPath);
       this.#changedFolders.add(folder);
@@ -316,12 +309,7 @@ export class DiskFiles implements FileLayer {
     const file = this.#locateToChange(path);
     this.#guard(file.fullPath, () => {
       const fd = this.#descriptor(file, 'write', identity);
-      const { writeDirectly, punchHole, startWriting } = this.#calls;
-      let start = offset;
-      let done = 0;
-      while (done < parts.length && writeDirectly?.(fd, start, parts[done])) start += parts[done++].length;
-      const bytes = writeParts(fd, start, parts.slice(done), punchHole);
-      if (bytes >= START_WRITING_FROM_BYTES) startWriting?.(fd, start, bytes);
+      writeBytes(fd, offset, parts, this.#calls);
     });
   }
 
@@ -400,10 +388,10 @@ export class DiskFiles implements FileLayer {
   }
 
   /** Returns undefined if nothing is there. @param check throws if it is of the wrong kind */
-  #look(file: Located, check?: (fullPath: string, stats: BigIntStats) => void): BigIntStats | undefined {
+  #stat(file: Located, check?: (fullPath: string, stats: BigIntStats) => void): BigIntStats | undefined {
     return this.#guard(file.fullPath, () => {
       if (!this.#folders.has(file)) return undefined;
-      const stats = file.look(file.fullPath, { bigint: true, throwIfNoEntry: false });
+      const stats = file.stat(file.fullPath, { bigint: true, throwIfNoEntry: false });
       if (stats) check?.(file.fullPath, stats);
       return stats;
     });
@@ -456,13 +444,13 @@ export class DiskFiles implements FileLayer {
     if (!this.#folders.has(file)) throw missing(fullPath);
     // Opening something else for reading does no harm, so reads save the first of the two checks.
     if (purpose !== 'read' || !NEVER_FOLLOWS) {
-      const there = file.look(fullPath, { throwIfNoEntry: false });
+      const there = file.stat(fullPath, { throwIfNoEntry: false });
       if (!there) throw missing(fullPath);
       requireFile(fullPath, there);
     }
     const isWritable = purpose !== 'read' && !this.#readOnly;
     const access = isWritable ? constants.O_RDWR : constants.O_RDONLY;
-    const fd = openSync(fullPath, access | (file.look === lstatSync ? SAFE_FLAGS : FOLLOWING_FLAGS));
+    const fd = openSync(fullPath, access | (file.stat === lstatSync ? SAFE_FLAGS : FOLLOWING_FLAGS));
     try {
       // The file may have been replaced between the check and the opening.
       const stats = fstatSync(fd, { bigint: true });
@@ -484,8 +472,8 @@ export class DiskFiles implements FileLayer {
     const folder = this.#last && areNeighbours(this.#last.path, path) ? this.#last.folder : this.#folderOf(path);
     const fullPath =
       this.#copies?.get(path.join('/')) ?? (path.length > 1 ? folder + sep : this.#inside) + path[path.length - 1];
-    const look = this.#folders.mayBeLink(path.length - 1) ? statSync : lstatSync;
-    this.#last = { path, fullPath, look, folder };
+    const stat = this.#folders.mayBeLink(path.length - 1) ? statSync : lstatSync;
+    this.#last = { path, fullPath, stat, folder };
     return this.#last;
   }
 
@@ -533,7 +521,7 @@ interface Located {
   readonly path: FilePath;
   readonly fullPath: string;
   /** `statSync` if the file itself may be a link. */
-  readonly look: typeof lstatSync;
+  readonly stat: typeof lstatSync;
   /** The folder that contains it. */
   readonly folder: string;
 }

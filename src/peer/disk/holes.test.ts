@@ -14,7 +14,7 @@ import { MIN_HOLE_BYTES } from './holes.ts';
 
 const native = (await loadNative(() => import('./linux-file-calls.ts'))) ?? {};
 const IMAGE = Buffer.concat([randomBytes(PIECE), Buffer.alloc(40 * PIECE), randomBytes(PIECE), Buffer.alloc(PIECE)]);
-/** The first file makes all chunks end in the middle of the image's blocks. */
+/** The first file makes all pieces end in the middle of the image's blocks. */
 const FILES = { a: 'odd', image: IMAGE };
 const MOST_BYTES = 2 * PIECE + 2 * MIN_HOLE_BYTES;
 
@@ -71,7 +71,7 @@ describe('Runs of zeros', () => {
     const copy = new TestCopy(t, { image: bytes });
     await copy.begin();
     const { parts } = testManifest({ image: Buffer.alloc(bytes.length) });
-    await copy.storage.saveManifest(copy.sha1, encodeManifest(copy.tree.info, parts));
+    await copy.storage.of(copy.sha1).saveManifest(encodeManifest(copy.tree.info, parts));
     await copy.complete();
     assert.ok(readFileSync(copy.path('image')).equals(bytes));
   });

@@ -6,8 +6,8 @@ import { haveSameChunks } from '../../peer/base/manifest/compare-manifests.ts';
 import { readManifest } from '../../peer/base/manifest/parse-manifest.ts';
 import type { Version } from '../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import type { MadeTorrent } from '../../peer/store/create-torrent/make-torrent.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
 import { inSlices } from '../../runtime/steps.ts';
 import type { PlacedEntry } from './entry.ts';
 import type { PathParts } from './path-parts.ts';
@@ -40,7 +40,7 @@ export async function removeEarlier({ torrent, content, version }: NewShare, pee
   for (const other of manager.contents
     .sharedFrom(join(torrent.folder, content.name!))
     .filter((each) => each !== content)) {
-    const manifest = () => manager.storage.manifestBytes(other.sha1);
+    const manifest = () => manager.storage.of(other.sha1).manifestBytes();
     // Each class has another key.
     const isSameAudience = hasKeyOf(other, version) || Boolean(other.sent && content.sent);
     if (isSameAudience || !(await hasSameFiles(other.download!.info, manifest, torrent, peer))) replaced.push(other);

@@ -7,6 +7,7 @@ import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { bytesOfScan } from '../../peer/disk/tree/found-files.ts';
 import { canBeIncluded } from '../../peer/disk/tree/missing.ts';
 import type { SourceChoices } from '../../peer/disk/tree/source.ts';
+import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import { makeTorrent } from '../../peer/store/create-torrent/make-torrent.ts';
 import {
   findSource,
@@ -14,7 +15,6 @@ import {
   type Source,
   SourceError,
 } from '../../peer/store/create-torrent/source-files.ts';
-import { readMetainfo } from '../../peer/store/local-metainfo.ts';
 import { inSlices } from '../../runtime/steps.ts';
 import type { PathParts } from '../entries/path-parts.ts';
 
@@ -43,7 +43,7 @@ export async function surveyPath(path: string, options: PathSurveyOptions, parts
   const source = await findSource(path, { ...options, scope, own, mayExcludeAll: withExcluded });
   const all = withExcluded ? await withExcludedFiles(path, source, { ...options, scope, own }) : undefined;
   const earlierInfo = source.files.table.length > 0 ? earlier?.download?.info : undefined;
-  const stored = earlierInfo && (await manager.storage.manifestBytes(earlier!.sha1));
+  const stored = earlierInfo && (await manager.storage.of(earlier!.sha1).manifestBytes());
   if (!stored) return { source, all };
   const { metainfo, manifest } = await makeTorrent(path, { source, scope, signal, memory: hashes });
   const before = await inSlices(readManifest(stored, earlierInfo), scope.clock);

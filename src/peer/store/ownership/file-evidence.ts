@@ -1,8 +1,19 @@
+// MADE identifies a file by its birth time. Without an exact one (exFAT, FUSE, a kernel without `statx`), it uses the
+// inode number, which changes with a mount and is reused. A file at a path in MADE then counts as:
+//
+// - this peer's, if it has the times that were recorded last.
+// - `resumed`, if it looks like a partial download. Only its zeros are overwritten, and it is deleted only if every byte
+//   is verified or zero.
+// - the user's otherwise.
+//
+// So two kinds of user's file are mistaken for the download's there. One has the same length and times, to the second.
+// The other, only after a kill, is empty, or has the same length and data in at most one whole piece.
+
 import { type ContentLayout, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import type { ByteRange, FileLayer } from '../../disk/file-layer.ts';
-import type { PartNames } from '../part-names.ts';
+import type { PartNames } from '../base/part-names.ts';
 
 /**
  * A file that this peer did not create counts as a partial download if this many consecutive bytes are correct. Fewer could match
@@ -17,7 +28,7 @@ export class FileEvidence {
   readonly #info: ContentLayout;
   readonly #files: FileLayer;
   readonly #names: PartNames;
-  /** Chunks that were verified. */
+  /** Pieces that were verified. */
   readonly #have: Bitfield;
 
   constructor(info: ContentLayout, files: FileLayer, names: PartNames, have: Bitfield) {
@@ -27,7 +38,7 @@ export class FileEvidence {
     this.#have = have;
   }
 
-  hasChunk(index: number): boolean {
+  hasPiece(index: number): boolean {
     return piecesOf(this.#info, index).some((piece) => this.#have.has(piece));
   }
 
@@ -46,7 +57,7 @@ export class FileEvidence {
 
   /**
    * Returns whether a file is another version of the torrent's file: a wrong part of it has no gap.
-   * @param isEdited false if a chunk that the file shares with others may be wrong because of them; `requireGap` compares it later
+   * @param isEdited false if a piece that the file shares with others may be wrong because of them; `requireGap` compares it later
    */
   hasOtherData(index: number, isEdited: boolean): boolean {
     const length = this.#files.length(this.#names.path(index)) ?? 0;
@@ -61,7 +72,7 @@ export class FileEvidence {
 
   /**
    * Finds the parts of a file that are neither verified nor empty. The file must have its full length.
-   * @returns for each of them, whether it is a whole chunk. If not, its bytes may be right, and those of another file wrong
+   * @returns for each of them, whether it is a whole piece. If not, its bytes may be right, and those of another file wrong
    */
   *unknownParts(index: number): Generator<boolean> {
     const [bytes, zeros] = [Buffer.allocUnsafe(SCAN_BYTES), Buffer.alloc(SCAN_BYTES)];
@@ -91,7 +102,7 @@ export class FileEvidence {
     return false;
   }
 
-  /** Returns the part of a file that belongs to a chunk. */
+  /** Returns the part of a file that belongs to a piece. */
   #part(index: number, piece: number): ByteRange {
     const offset = this.#info.files.offsetOf(index);
     const length = this.#info.files.lengthOf(index);

@@ -8,9 +8,10 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
-import type { PeerDatabase } from '../database.ts';
-import { noteFormerFiles } from '../migrations/former-files.ts';
+import type { PeerDatabase } from '../database/database.ts';
 import { KillableDownload, PIECE } from '../testing/test-download.ts';
+import { writePiece } from '../testing/write-pieces.ts';
+import { noteFormerFiles } from './migrations/former-files.ts';
 
 const single = (length: number): SourceFile[] => [{ path: [], length }];
 const inTheWay = (path: string) => (error: unknown) =>
@@ -32,7 +33,7 @@ describe("A user's file", () => {
       download.restart();
       const before = statSync(path, { bigint: true });
       assert.throws(() => download.store.claim(), inTheWay('content'), what);
-      assert.throws(() => download.store.put(0, download.content.piece(0)), inTheWay('content'), what);
+      assert.throws(() => writePiece(download.store, 0, download.content.piece(0)), inTheWay('content'), what);
       download.store.close();
       const after = statSync(path, { bigint: true });
       assert.deepEqual([after.ino, after.size, after.mtimeNs], [before.ino, before.size, before.mtimeNs], what);
@@ -49,7 +50,7 @@ describe("A user's file", () => {
     download.write('content/a', mine);
     download.write('content/b', download.content.file(1));
     download.restart();
-    assert.ok(download.store.have.has(2), 'the last chunk is right');
+    assert.ok(download.store.have.has(2), 'the last piece is right');
     assert.throws(() => download.store.claim(), inTheWay('content/a'));
     // The author of this torrent chose a piece length of one byte.
     const tiny = new KillableDownload(t, single(200), 1);
@@ -62,7 +63,7 @@ describe("A user's file", () => {
   it('is not mistaken for one because of a hole in the same place, as in disk images', (t) => {
     const download = new KillableDownload(t, single(4 * PIECE));
     const { content } = download;
-    // The chunk is correct, but consists of one repeated byte.
+    // The piece is correct, but consists of one repeated byte.
     content.piece(1).fill(0);
     content.info.pieceHashes.set(hash('sha1', content.piece(1), 'buffer'), 20);
     const mine = Buffer.alloc(4 * PIECE, 'x').fill(0, PIECE, 2 * PIECE);
@@ -85,7 +86,7 @@ describe("A user's file", () => {
       download.restart();
       assert.ok(download.store.have.count > 0);
       assert.throws(() => download.store.claim(), inTheWay('content/data'));
-      assert.throws(() => download.store.put(1, download.content.piece(1)), inTheWay('content/data'));
+      assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), inTheWay('content/data'));
       assert.ok(readFileSync(path).equals(mine));
     }
   });
@@ -98,13 +99,13 @@ describe("A user's file", () => {
     assert.deepEqual([...download.store.have], [0, 1]);
     assert.throws(() => download.store.claim(), inTheWay('content'));
     assert.ok(readFileSync(path).equals(mine));
-    // If the user allows replacing it, the correct chunks need not be downloaded again.
+    // If the user allows replacing it, the correct pieces need not be downloaded again.
     assert.deepEqual([download.store.claim(true), [...download.store.have]], [[], [0, 1]]);
     download.putAll();
     download.assertComplete();
   });
 
-  it('is not changed where the user edited it, even if a missing file hides the edit until its chunk arrives', (t) => {
+  it('is not changed where the user edited it, even if a missing file hides the edit until its piece arrives', (t) => {
     for (const isWanted of [true, false]) {
       const download = new KillableDownload(t, [
         { path: ['a'], length: PIECE + 10 },
@@ -118,7 +119,7 @@ describe("A user's file", () => {
       if (!isWanted) unwanted.add(1);
       download.store.choose(unwanted);
       download.store.claim();
-      assert.throws(() => download.store.put(1, download.content.piece(1)), {
+      assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), {
         code: isWanted ? 'FILE_EXISTS' : 'FOLDER_EXISTS',
         path: 'content/b',
       });
@@ -135,7 +136,7 @@ describe("A user's file", () => {
       { path: ['a'], length: 2 * PIECE + 10 },
       { path: ['b'], length: PIECE },
     ]);
-    // The other program has reserved the space, and has half of the second chunk. Nobody has the next file.
+    // The other program has reserved the space, and has half of the second piece. Nobody has the next file.
     const partial = Buffer.from(download.content.file(0)).fill(0, PIECE + PIECE / 2, 2 * PIECE);
     download.write('content/a', partial);
     download.restart();
@@ -160,7 +161,7 @@ describe("A user's file", () => {
     linkSync(path, other);
     download.restart();
     assert.throws(() => download.store.claim(), /hard link/);
-    // Its correct chunks are copied to the file that will replace it.
+    // Its correct pieces are copied to the file that will replace it.
     assert.deepEqual(download.store.claim(true), []);
     download.recheck();
     assert.deepEqual([download.store.claim(), [...download.store.have]], [[], [0, 1]]);
@@ -175,14 +176,14 @@ describe("A user's file", () => {
     download.restart();
     download.store.claim(true);
     download.store.claim(true);
-    download.store.put(0, download.content.piece(0));
+    writePiece(download.store, 0, download.content.piece(0));
     download.store.flush();
     assert.equal(readFileSync(path, 'utf8'), 'my own notes');
     download.putAll();
     download.assertComplete();
   });
 
-  it('is not replaced if the user did not choose it, although a chosen file shares a chunk with it', (t) => {
+  it('is not replaced if the user did not choose it, although a chosen file shares a piece with it', (t) => {
     const download = new KillableDownload(t, [
       { path: ['chosen'], length: PIECE + 10 },
       { path: ['other'], length: PIECE },
@@ -197,7 +198,7 @@ describe("A user's file", () => {
         () => download.store.claim(overwrite),
         (error) => error instanceof FileError && error.code === 'FOLDER_EXISTS' && error.path === 'content/other',
       );
-      assert.throws(() => download.store.put(1, download.content.piece(1)), inTheWay('content/other'));
+      assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), inTheWay('content/other'));
     }
     // The user first allows replacing it, and then changes the choice.
     download.store.choose(new Bitfield(2));
@@ -230,22 +231,22 @@ describe("A user's file", () => {
     const edited = Buffer.from(download.content.bytes);
     edited.write('EDITED', PIECE);
     writeFileSync(path, edited);
-    download.store.doubtAll();
+    download.store.markAllUnverified();
     for (const piece of [0, 2, 3]) download.store.checked(piece, true);
     download.store.checked(1, false);
     download.store.claim();
-    assert.throws(() => download.store.put(1, download.content.piece(1)), /was changed since/);
+    assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), /was changed since/);
     assert.ok(readFileSync(path).equals(edited));
   });
 });
 
 describe('A file that this peer created', () => {
-  it('is completed after the process was killed, even if no chunk of it is correct yet', (t) => {
+  it('is completed after the process was killed, even if no piece of it is correct yet', (t) => {
     const download = new KillableDownload(t, [
       { path: ['a'], length: 100 },
       { path: ['b'], length: 2 * PIECE },
     ]);
-    download.store.put(1, download.content.piece(1));
+    writePiece(download.store, 1, download.content.piece(1));
     download.restart();
     download.store.claim();
     download.putAll();
@@ -281,7 +282,7 @@ describe('A file that this peer created', () => {
     }
   });
 
-  it('is left to the user if it is changed while its chunks wait to be hashed', (t) => {
+  it('is left to the user if it is changed while its pieces wait to be hashed', (t) => {
     const changes = {
       edited: (download, bytes) => download.write('content/b', bytes),
       replaced: (download, bytes) => download.replace('content/b', bytes),
@@ -322,7 +323,7 @@ describe('A file that this peer created', () => {
     download.restart();
     for (let run = 0; run < 3; run++) {
       download.store.claim();
-      assert.throws(() => download.store.put(1, download.content.piece(1)), inTheWay('content/b'));
+      assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), inTheWay('content/b'));
       download.store.close();
       download.restart();
     }
@@ -331,7 +332,7 @@ describe('A file that this peer created', () => {
 
   it('is completed after its times have changed, even if edits are kept', (t) => {
     const download = new KillableDownload(t, single(4 * PIECE));
-    download.store.put(0, download.content.piece(0));
+    writePiece(download.store, 0, download.content.piece(0));
     download.store.close();
     utimesSync(download.pathOf('content'), new Date(), new Date());
     download.restart();
@@ -349,7 +350,7 @@ describe('A file that this peer created', () => {
     download.putAll();
     const mine = Buffer.alloc(100, 'x');
     download.replace('content/a', mine);
-    download.store.doubtAll();
+    download.store.markAllUnverified();
     download.restart();
     assert.throws(() => download.store.claim(), inTheWay('content/a'));
     assert.ok(readFileSync(join(download.folder, 'content/a')).equals(mine));
@@ -357,12 +358,12 @@ describe('A file that this peer created', () => {
 
   it('belongs to the user once the user replaces it, even during the download', (t) => {
     const download = new KillableDownload(t, single(2 * PIECE));
-    download.store.put(0, download.content.piece(0));
+    writePiece(download.store, 0, download.content.piece(0));
     const mine = Buffer.alloc(2 * PIECE, 'x');
     download.replace('content', mine);
     // The store no longer has the file open.
     download.closeFiles();
-    assert.throws(() => download.store.put(1, download.content.piece(1)), FileError);
+    assert.throws(() => writePiece(download.store, 1, download.content.piece(1)), FileError);
     assert.ok(readFileSync(download.pathOf('content')).equals(mine));
   });
 
@@ -381,7 +382,7 @@ describe('A file that this peer created', () => {
     unfinished.options = { isSequential: true };
     unfinished.restart();
     unfinished.options = {};
-    unfinished.store.put(1, unfinished.content.piece(1));
+    writePiece(unfinished.store, 1, unfinished.content.piece(1));
     unfinished.forgetOwners();
     unfinished.restart(former(unfinished));
     unfinished.store.claim();
@@ -393,7 +394,7 @@ describe('A file that this peer created', () => {
     complete.forgetOwners();
     complete.write('content/b', 'my own notes');
     complete.restart(former(complete));
-    assert.throws(() => complete.store.put(1, complete.content.piece(1)), inTheWay('content/b'));
+    assert.throws(() => writePiece(complete.store, 1, complete.content.piece(1)), inTheWay('content/b'));
   });
 });
 
@@ -444,7 +445,7 @@ describe('Deleting a content with its files', () => {
       } else {
         edit();
         assert.deepEqual(download.store.deletable(), []);
-        for (const piece of download.store.doubtChanged()) download.store.checked(piece, false);
+        for (const piece of download.store.markChanged()) download.store.checked(piece, false);
       }
       assert.deepEqual(download.store.deletable(), []);
     }
@@ -468,7 +469,7 @@ describe('Hidden files of a content', () => {
   it('are written to a folder that this download created', (t) => {
     const download = new KillableDownload(t, files);
     download.store.claim();
-    download.store.put(1, download.content.piece(1));
+    writePiece(download.store, 1, download.content.piece(1));
     download.restart();
     download.store.claim();
     download.putAll();

@@ -4,10 +4,9 @@ import { type Machine, machineOf } from '../../../runtime/threads/machine.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
-import { toStoreError } from '../storage-messages.ts';
-import type { CallsOf, PoolCalls, WorkKind } from './pool-calls.ts';
+import { toStoreError } from '../messages/storage-messages.ts';
 
-// The threads of a machine that hash, scan, reuse and stage. A thread has one kind of work at a time, so that no piece
+// The threads of a machine that hash, scan and reuse. A thread has one kind of work at a time, so that no piece
 // waits behind a scan or a slow disk. An idle one takes any kind, does not keep the process alive, and ends after a
 // while.
 
@@ -20,15 +19,37 @@ export const IDLE_AFTER_TORRENT_MS = 500;
 /** Once a thread was needed again this soon after its end, torrents come in a series, and threads wait this long. */
 export const IDLE_IN_SERIES_MS = 5_000;
 
+/** What a thread of the pool offers. */
+export interface PoolCalls {
+  load(kind: string): void;
+  run(kind: string, name: string, ...values: unknown[]): unknown;
+}
+
+export interface WorkTraits {
+  /** An idle thread takes no other work, because it keeps parsed torrents for the next version. */
+  readonly keepsTorrents?: boolean;
+  /** See `isBusy` of `ThreadCalls`. It applies to a thread that is started for this work. */
+  readonly isBusy?: boolean;
+}
+
+/** The entry file of a thread, and the kinds of work that it offers. */
+export interface ThreadProgram {
+  readonly entry: URL;
+  readonly kinds: Readonly<Record<string, WorkTraits>>;
+}
+
+/** `pool-calls.ts` has the code of each. */
+const CLIENT_KINDS = { pieces: {}, torrents: {}, earlier: { keepsTorrents: true } };
+
 /** The right to call a thread. The thread keeps its state at least until `release`. */
-export interface Lease<Kind extends WorkKind> {
+export interface Lease<Calls> {
   /** The same for all leases of one thread. */
   readonly thread: Thread;
   /** @throws {StoreError} */
-  call<Name extends keyof CallsOf<Kind> & string>(
+  call<Name extends keyof Calls & string>(
     name: Name,
-    ...values: ParametersOf<CallsOf<Kind>[Name]>
-  ): Promise<Awaited<ResultOf<CallsOf<Kind>[Name]>>>;
+    ...values: ParametersOf<Calls[Name]>
+  ): Promise<Awaited<ResultOf<Calls[Name]>>>;
   /** Calls under way still get their answers, and later ones fail. May be called more than once. */
   release(): void;
 }
@@ -46,16 +67,21 @@ export const OWN_THREAD: Spread = { leases: 1, threads: (most) => most + 1 };
 
 export interface Thread {
   readonly calls: ThreadCalls<PoolCalls>;
+  readonly kinds: ThreadProgram['kinds'];
   /** Its present work, or else its last. */
-  kind: WorkKind;
+  kind: string;
   leases: number;
   /** How long it waits for more work after a torrent. */
   readonly afterTorrentMs: number;
   timer?: Timer;
 }
 
-/** Returns a lease that ends with the scope at the latest. @throws {StoreError} STORE_CLOSED if the scope is closed */
-export function lease<Kind extends WorkKind>(scope: Scope, kind: Kind, spread = ONE_THREAD): Lease<Kind> {
+/**
+ * Returns a lease that ends with the scope at the latest.
+ * @param kind a kind of work that has these `Calls`
+ * @throws {StoreError} STORE_CLOSED if the scope is closed
+ */
+export function lease<Calls>(scope: Scope, kind: string, spread = ONE_THREAD): Lease<Calls> {
   if (scope.isClosed) throw toStoreError();
   const pool = poolOf(scope);
   const thread = pool.choose(kind, spread);
@@ -85,13 +111,13 @@ export function lease<Kind extends WorkKind>(scope: Scope, kind: Kind, spread = 
   };
 }
 
-export async function withLease<Kind extends WorkKind, Result>(
+export async function withLease<Calls, Result>(
   scope: Scope,
-  kind: Kind,
-  work: (lease: Lease<Kind>) => Promise<Result>,
+  kind: string,
+  work: (lease: Lease<Calls>) => Promise<Result>,
   spread?: Spread,
 ): Promise<Result> {
-  const taken = lease(scope, kind, spread);
+  const taken = lease<Calls>(scope, kind, spread);
   try {
     return await work(taken);
   } finally {
@@ -100,7 +126,7 @@ export async function withLease<Kind extends WorkKind, Result>(
 }
 
 /** Gets a thread ready for work that will come. That work reports a failure. */
-export function expectWork(scope: Scope, kind: WorkKind): void {
+export function expectWork(scope: Scope, kind: string): void {
   withLease(scope, kind, ({ thread }) => thread.calls.call('load', kind)).catch(() => {});
 }
 
@@ -131,6 +157,7 @@ class ThreadPool {
   readonly #machine: Machine;
   readonly #threads = new Set<Thread>();
   readonly #endings = new Set<Promise<void>>();
+  #program: ThreadProgram = { entry: workerUrl('../pool-work/pool-thread', import.meta.url), kinds: CLIENT_KINDS };
   #lastNumber = 0;
   /** When a thread last ended for lack of work. */
   #timedOutAtMs = Number.NEGATIVE_INFINITY;
@@ -138,6 +165,14 @@ class ThreadPool {
   constructor(machine: Machine) {
     this.#machine = machine;
     this.mostThreads = Math.min(MOST_THREADS, machine.processors);
+  }
+
+  /**
+   * Adds the work of a higher layer. All threads start from its entry file from now on, so that one that has hashed
+   * pieces can take the new work next. That file must pass these kinds to `poolCalls`.
+   */
+  extend({ entry, kinds }: ThreadProgram): void {
+    this.#program = { entry, kinds: { ...CLIENT_KINDS, ...kinds } };
   }
 
   /** Returns a new name for something that a thread keeps between calls. */
@@ -156,20 +191,21 @@ class ThreadPool {
     await Promise.all([...this.#endings, ...idle.map((thread) => this.#end(thread))]);
   }
 
-  choose(kind: WorkKind, spread: Spread): Thread {
+  choose(kind: string, spread: Spread): Thread {
     const same = [...this.#threads].filter((each) => each.kind === kind);
     const [least] = same.sort((one, other) => one.leases - other.leases);
     if (least && (least.leases < spread.leases || same.length >= spread.threads(this.mostThreads))) return least;
-    // The others keep parsed torrents for the next version.
-    const idle = this.#threads.values().find((each) => each.leases === 0 && ['pieces', 'torrents'].includes(each.kind));
-    return idle ?? this.#start(kind);
+    const isFree = (each: Thread) => each.leases === 0 && kind in each.kinds && !each.kinds[each.kind].keepsTorrents;
+    return this.#threads.values().find(isFree) ?? this.#start(kind);
   }
 
-  #start(kind: WorkKind): Thread {
-    const options = { machine: this.#machine, toError: toStoreError, isBusy: kind === 'stage' };
-    const calls = new ThreadCalls<PoolCalls>(workerUrl('./pool-thread', import.meta.url), options);
+  #start(kind: string): Thread {
+    const { entry, kinds } = this.#program;
+    const options = { machine: this.#machine, toError: toStoreError, isBusy: kinds[kind].isBusy ?? false };
+    const calls = new ThreadCalls<PoolCalls>(entry, options);
     const isInSeries = this.#machine.clock.now() - this.#timedOutAtMs < IDLE_IN_SERIES_MS;
-    const thread = { calls, kind, leases: 0, afterTorrentMs: isInSeries ? IDLE_IN_SERIES_MS : IDLE_AFTER_TORRENT_MS };
+    const afterTorrentMs = isInSeries ? IDLE_IN_SERIES_MS : IDLE_AFTER_TORRENT_MS;
+    const thread = { calls, kinds, kind, leases: 0, afterTorrentMs };
     this.#threads.add(thread);
     void calls.failed.then(() => this.#end(thread));
     return thread;

@@ -7,12 +7,11 @@ import { atOnce } from '../../../runtime/steps.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import { Bitfield } from '../../base/bitfield.ts';
+import { PieceHashing } from '../hashing/piece-hashing.ts';
 import { EarlierVersions } from '../reuse/earlier-versions.ts';
 import { Recipes } from '../reuse/recipes.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { testContent } from '../testing/test-content.ts';
-import { PieceHashing } from './piece-hashing.ts';
-import type { WorkKind } from './pool-calls.ts';
 import {
   IDLE_AFTER_TORRENT_MS,
   IDLE_IN_SERIES_MS,
@@ -23,7 +22,7 @@ import {
   withLease,
 } from './thread-pool.ts';
 
-const threadFor = (scope: Scope, kind: WorkKind) => withLease(scope, kind, async ({ thread }) => thread);
+const threadFor = (scope: Scope, kind: string) => withLease(scope, kind, async ({ thread }) => thread);
 
 test('work spreads over as many threads as it may, and other work never shares them', () => {
   const scope = inProcessScope();
@@ -50,19 +49,19 @@ test('an idle thread takes other work', async () => {
 test('idle threads end, soon after a torrent unless more are expected, and leased ones stay', async () => {
   const clock = new TestClock();
   const scope = inProcessScope({ clock });
-  const outlasts = async (kind: WorkKind, ms: number) => {
+  const outlasts = async (kind: string, ms: number) => {
     const thread = await threadFor(scope, kind);
     clock.tick(ms);
     return thread === (await threadFor(scope, kind));
   };
   assert.equal(await outlasts('torrents', IDLE_AFTER_TORRENT_MS), false);
   const letGo = keepTorrentThread(scope);
-  const held = lease(scope, 'stage');
+  const held = lease(scope, 'earlier');
   assert.deepEqual([await outlasts('torrents', IDLE_MS - 1), await outlasts('torrents', IDLE_MS)], [true, false]);
-  assert.equal(await outlasts('stage', IDLE_MS), true);
+  assert.equal(await outlasts('earlier', IDLE_MS), true);
   letGo();
   held.release();
-  assert.equal(await outlasts('stage', IDLE_MS), false);
+  assert.equal(await outlasts('earlier', IDLE_MS), false);
 });
 
 test('a series of torrents with pauses starts two threads, and keeps none after its end', async () => {

@@ -2,15 +2,15 @@ import { fileSpans } from '../../../bittorrent/content-layout.ts';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
+import type * as CachedRead from '../../disk/linux-cached-read.ts';
 import { mustCloseAfterReading } from '../../disk/open-files.ts';
-import { readContent } from '../content-reader.ts';
+import { readContent } from '../base/content-reader.ts';
+import { PartNames } from '../base/part-names.ts';
+import { SealedFiles, type SealOf } from '../base/sealed-files.ts';
+import { unlessFileError } from '../base/unless-file-error.ts';
+import type { ContentLocation } from '../messages/storage-messages.ts';
 
-import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';
-import { PartNames } from '../part-names.ts';
-import type { PlacedContent } from '../storage-messages.ts';
-import { unlessFileError } from '../unless-file-error.ts';
-
-let calls: typeof import('../../disk/linux-cached-read.ts') | undefined;
+let calls: typeof CachedRead | undefined;
 let loading: Promise<void> | undefined;
 
 /**
@@ -44,7 +44,7 @@ export class CachedFiles {
   }
 
   /** @returns undefined if the content has too many files, they may not stay open, or its folder does not exist */
-  static open(content: PlacedContent, sealOf: SealOf, now = SYSTEM_CLOCK.now): CachedFiles | undefined {
+  static open(content: ContentLocation, sealOf: SealOf, now = SYSTEM_CLOCK.now): CachedFiles | undefined {
     const { sha1, folder, info, follows, copies, parts } = content;
     const { files } = info;
     if (files.length > MAX_CACHED_FILES || mustCloseAfterReading(folder, files.top)) return undefined;

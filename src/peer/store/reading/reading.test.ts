@@ -10,11 +10,11 @@ import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { stateOf } from '../../disk/file-identity.ts';
 import { stateTable } from '../../disk/state-table.ts';
-import { infoSavedAs } from '../content-info.ts';
-import { LOOK_MS } from '../ownership/sealed-files.ts';
-import { PartNames } from '../part-names.ts';
+import { infoSavedAs } from '../base/content-info.ts';
+import { PartNames } from '../base/part-names.ts';
+import { RECHECK_MS } from '../base/sealed-files.ts';
+import { StoreError } from '../messages/storage-messages.ts';
 import { IDLE_MS } from '../pool/thread-pool.ts';
-import { StoreError } from '../storage-messages.ts';
 import { InProcessMachine } from '../testing/in-process-machine.ts';
 import { statesOf, testContent } from '../testing/test-content.ts';
 import { keepCached } from '../testing/test-page-cache.ts';
@@ -92,7 +92,7 @@ describe('Data read for uploads', () => {
     seal();
     endWrite();
     writeFileSync(fullPath, bytes);
-    clock.tick(LOOK_MS);
+    clock.tick(RECHECK_MS);
     await assert.rejects(read(0, PIECE), code('CHANGED'));
   });
 

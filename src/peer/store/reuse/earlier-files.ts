@@ -1,11 +1,12 @@
 import type { ContentFile } from '../../../bittorrent/files/file-table.ts';
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import type * as Chunker from '../../base/manifest/chunker.ts';
 import { type ChunkSizes, chunkSizes } from '../../base/manifest/manifest.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
-import { readContent } from '../../store/content-reader.ts';
-import type { StoredVersion } from '../../store/earlier-version.ts';
-import { unlessFileError } from '../unless-file-error.ts';
+import { readContent } from '../base/content-reader.ts';
+import { unlessFileError } from '../base/unless-file-error.ts';
+import type { StoredVersion } from '../database/earlier-version.ts';
 import { ChunkTable, NO_CHUNK } from './chunk-table.ts';
 import { audienceOf, type ChunkFindings, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import type { EarlierPart, Namesake } from './recipes.ts';
@@ -135,7 +136,7 @@ export class EarlierFiles {
     file: ContentFile,
     window: Uint8Array,
     sizes: ChunkSizes,
-    { nextChunk, endOfZeros }: typeof import('../../base/manifest/chunker.ts'),
+    { nextChunk, endOfZeros }: typeof Chunker,
     visit: Visit,
   ): Generator<number, void> {
     let endsInZeros = false;

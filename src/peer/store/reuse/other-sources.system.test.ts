@@ -14,12 +14,12 @@ import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { chunksOf } from '../../base/manifest/testing/test-data.ts';
 import { TcpPeerTransport } from '../../base/transport/tcp-peer-transport.ts';
 import { peer, reached } from '../../content/testing/test-managers.ts';
-import { readMetainfo } from '../../store/local-metainfo.ts';
 import type { TestContent } from '../../store/testing/test-content.ts';
 import { LONELY_MS } from '../../swarm/piece-filler.ts';
 import { hello } from '../../swarm/testing/test-download.ts';
 import { TestPeer } from '../../swarm/testing/test-peer.ts';
 import { sendRange, serve } from '../../swarm/web/testing/test-web-seed.ts';
+import { readMetainfo } from '../base/local-metainfo.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import {
   assertCopy,
@@ -118,7 +118,7 @@ describe('A later version', () => {
   });
 });
 
-it('A seeder that hides its pieces hears of an offered piece that was filled without it', async (t) => {
+it('A seeder that hides its pieces learns of an offered piece that was filled without it', async (t) => {
   const piece = noise(BLOCK_BYTES, 16);
   const version = await publish(t, undefined, { a: piece, b: piece, c: noise(10, 17) }, { pieceLength: BLOCK_BYTES });
   const complete = encodeExtendedHandshake({ extensions: new Map([['sk_complete', 5]]) });

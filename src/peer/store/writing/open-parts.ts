@@ -10,15 +10,15 @@ import { DiskFiles, type DiskFilesOptions, type FileCalls } from '../../disk/dis
 import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-points.ts';
 import type { StateTable } from '../../disk/state-table.ts';
 import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
-import { AppliedManifest } from '../applied-manifest.ts';
-import { ChunkStore } from '../chunk-store.ts';
-import { infoSavedAs } from '../content-info.ts';
-import type { PeerDatabase, Saved } from '../database.ts';
-import { earlierVersions } from '../earlier-version.ts';
-import { noteFormerFiles } from '../migrations/former-files.ts';
+import { infoSavedAs } from '../base/content-info.ts';
+import type { PeerDatabase, Saved } from '../database/database.ts';
+import { earlierVersions } from '../database/earlier-version.ts';
+import type { ContentToOpen, OpenedContent } from '../messages/storage-messages.ts';
+import { noteFormerFiles } from '../ownership/migrations/former-files.ts';
 import { stillAsHashed } from '../ownership/verified-files.ts';
-import { type Placed, placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
-import type { ContentToOpen, OpenedContent } from '../storage-messages.ts';
+import { AppliedManifest } from '../pieces/applied-manifest.ts';
+import { PieceStore } from '../pieces/piece-store.ts';
+import { type Placed, placeDownload, placedAs, placedAsBefore } from '../pieces/place-content.ts';
 import { type ContentParts, saveManifest, type Writer } from './writable-content.ts';
 
 /** The writing thread, and its other contents. */
@@ -37,10 +37,10 @@ export interface OpenedParts {
 }
 
 /** Where the files of a content are. Its row in the database says so already. */
-interface Located extends Pick<ContentParts, 'info' | 'files' | 'isAtomic' | 'mounts' | 'requireDisks'> {
+interface Located extends Pick<ContentParts, 'info' | 'files' | 'isBehindLink' | 'mounts' | 'requireDisks'> {
   readonly placed: Placed;
   readonly saved: Saved;
-  /** See `ChunkStoreOptions`. */
+  /** See `PieceStoreOptions`. */
   readonly carried: StateTable | undefined;
 }
 
@@ -86,7 +86,7 @@ function locateShare(opener: Opener, wanted: ContentToOpen, info: ContentInfo): 
   if (replaced) carried = database.withoutSyncs(() => replaced.store.carry(info, states));
   // No later run will trust these rows, so the user's files need neither a sync nor entries in FILE.
   else if (!former && database.isTemporary) carried = stillAsHashed(info, files, states, unreadPieces);
-  return { info, files, placed, saved, carried, isAtomic: false, mounts: undefined, requireDisks: ignoreDisks };
+  return { info, files, placed, saved, carried, isBehindLink: false, mounts: undefined, requireDisks: ignoreDisks };
 }
 
 /** A download, or a share of an earlier run. */
@@ -104,12 +104,12 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   const former = formerOf(database, sha1, plain, torrent);
   const placed = (isSource ? placedAsBefore(database, sha1) : undefined) ?? place(opener, wanted, torrent, former);
   const { name, renamed } = placed;
-  const look = () => lstatSync(join(folder, name), { throwIfNoEntry: false });
+  const lstat = () => lstatSync(join(folder, name), { throwIfNoEntry: false });
   // A share whose files were deleted becomes a download when the user gets them again.
-  const isShared = former?.isShared === true && (!isAsked || look() !== undefined);
-  const wasAtomic = former?.isShared === false && former.follows !== undefined;
-  const isAtomic = wasAtomic && (!isAsked || look()?.isSymbolicLink() === true);
-  const follows = isShared || isAtomic ? former.follows : undefined;
+  const isShared = former?.isShared === true && (!isAsked || lstat() !== undefined);
+  const wasBehindLink = former?.isShared === false && former.follows !== undefined;
+  const isBehindLink = wasBehindLink && (!isAsked || lstat()?.isSymbolicLink() === true);
+  const follows = isShared || isBehindLink ? former.follows : undefined;
   const saved = { name, isShared, follows };
   const isRestored =
     !isShared && before?.isShared && !database.sharedAs(sha1) && database.savedAs(folder, name).includes(sha1);
@@ -125,7 +125,7 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   const requireDisks = mounts ? diskGuard(mounts, join(folder, name)) : ignoreDisks;
   saveGivenManifest(database, wanted, info);
   const files = follows || copies ? diskOf(opener, wanted, { follows, copies }) : plain;
-  return { info, files, placed, saved, carried: undefined, isAtomic, mounts, requireDisks };
+  return { info, files, placed, saved, carried: undefined, isBehindLink, mounts, requireDisks };
 }
 
 /** Returns the mount points that a download has recorded. @throws {FileError} UNMOUNTED */
@@ -160,20 +160,20 @@ function openStore(
 ): ContentParts {
   const { database } = writer;
   const { sha1, folder, purpose, hashed, isSequential } = wanted;
-  const { info, files, saved, carried, isAtomic, mounts, requireDisks } = located;
-  const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried });
+  const { info, files, saved, carried, isBehindLink, mounts, requireDisks } = located;
+  const store = PieceStore.open({ database, files, info, purpose, isSequential, carried });
   try {
     if (hashed) store.adopt(hashed.states, hashed.areCopies);
   } finally {
     files.close();
   }
-  const keepsAttributes = saved.isShared || isAtomic;
+  const keepsAttributes = saved.isShared || isBehindLink;
   const applied = keepsAttributes
     ? undefined
     : new AppliedManifest({ database, store, info, folder: files.folder, calls });
   if (purpose === 'get' && isWorthRetrying(database.notCopied(sha1) ?? [])) applied?.reopen();
   const fullPath = fullPathOf(folder, saved.name);
-  return { sha1, store, torrent, info, files, applied, isAtomic, mounts, requireDisks, fullPath };
+  return { sha1, store, torrent, info, files, applied, isBehindLink, mounts, requireDisks, fullPath };
 }
 
 function describe(
@@ -185,11 +185,11 @@ function describe(
   const { sha1, store, torrent, applied } = parts;
   const { name, firstChoice, renamed } = located.placed;
   const { isShared, follows } = located.saved;
-  const { have, doubtful } = store;
+  const { have, unverified } = store;
   if (renamed.size > 0) scope.logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
   scope.logger.info(
     { sha1 },
-    `opened ${name} in ${folder}: ${have.count} of ${torrent.pieceCount} pieces are there, ${doubtful.count} must be checked`,
+    `opened ${name} in ${folder}: ${have.count} of ${torrent.pieceCount} pieces are there, ${unverified.count} must be checked`,
   );
   const query = { info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database };
   return {
@@ -204,10 +204,10 @@ function describe(
     version: database.version(sha1),
     earlier: have.isFull ? [] : earlierVersions(query),
     states: store.takeStates(),
-    news: store.takeNews(),
+    changes: store.takeChanges(),
     parts: store.names.shared,
     have: have.bytes.slice(),
-    doubtful: doubtful.bytes.slice(),
+    unverified: unverified.bytes.slice(),
     isSettled: store.isSettled && applied?.isDone !== false,
   };
 }

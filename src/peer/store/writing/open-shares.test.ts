@@ -6,11 +6,11 @@ import { type TestContext, test } from 'node:test';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
-import { ChunkStore } from '../chunk-store.ts';
+import { readMetainfo } from '../base/local-metainfo.ts';
 import { makeTorrent } from '../create-torrent/make-torrent.ts';
-import { PeerDatabase } from '../database.ts';
-import { readMetainfo } from '../local-metainfo.ts';
-import type { ContentToOpen } from '../storage-messages.ts';
+import { PeerDatabase } from '../database/database.ts';
+import type { ContentToOpen } from '../messages/storage-messages.ts';
+import { PieceStore } from '../pieces/piece-store.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { DORMANT_TOGETHER, OpenContents } from './open-contents.ts';
 
@@ -70,7 +70,7 @@ test('a dormant share notices edits, keeps its file, and needs no work at a stop
   const [unchanged, edited, deleted, removed, unused] = sha1s;
   writeFileSync(join(folder, '1'), 'x');
   rmSync(join(folder, '2'));
-  const wakes = t.mock.method(ChunkStore, 'open');
+  const wakes = t.mock.method(PieceStore, 'open');
   const changedPieces = async (sha1: string) => (await contents.find(sha1)!.finish(true)).changed;
   assert.deepEqual(await changedPieces(unchanged), []);
   assert.deepEqual(await changedPieces(edited), [0]);

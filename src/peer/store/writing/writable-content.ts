@@ -11,24 +11,24 @@ import { receivedBytes } from '../../base/zeros.ts';
 import type { DiskFiles } from '../../disk/disk-files.ts';
 import type { DirectWrites } from '../../disk/linux-direct-write.ts';
 import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
-import type { AppliedManifest } from '../applied-manifest.ts';
-import type { ChunkStore } from '../chunk-store.ts';
-import type { PeerDatabase } from '../database.ts';
-import { hasIgnoredLinks } from '../migrations/ignored-links.ts';
-import { hasHash, hashOfPiece } from '../piece-hash.ts';
-import { requireSpace } from '../require-space.ts';
+import { hasHash, hashOfPiece } from '../base/piece-hash.ts';
+import { unlessFileError } from '../base/unless-file-error.ts';
+import type { PeerDatabase } from '../database/database.ts';
+import { hasIgnoredLinks } from '../database/migrations/ignored-links.ts';
 import type {
-  ChunkToWrite,
   ClaimChoices,
   DeletedKind,
-  FileNews,
+  FileChanges,
   FileSurvey,
   FinishedContent,
+  PieceToWrite,
   WritingCalls,
-} from '../storage-messages.ts';
-import { unlessFileError } from '../unless-file-error.ts';
+} from '../messages/storage-messages.ts';
+import type { AppliedManifest } from '../pieces/applied-manifest.ts';
+import type { PieceStore } from '../pieces/piece-store.ts';
+import { requireSpace } from '../pieces/require-space.ts';
 
-/** A group that does not fill up ends this long after its first chunk. */
+/** A group that does not fill up ends this long after its first piece. */
 const GROUP_MS = 2_000;
 /** Downloads wait for a write that takes longer. */
 const SLOW_MS = 2_000;
@@ -37,21 +37,21 @@ const SLOW_MS = 2_000;
 export interface Writer {
   readonly scope: Scope;
   readonly database: PeerDatabase;
-  /** Defined only while chunks are written that need not stay in the page cache. */
+  /** Defined only while pieces are written that need not stay in the page cache. */
   direct?: DirectWrites | undefined;
 }
 
 export interface ContentParts {
   readonly sha1: string;
-  readonly store: ChunkStore;
+  readonly store: PieceStore;
   /** With the paths of the torrent, and with those that its files have on this disk. */
   readonly torrent: ContentInfo;
   readonly info: ContentInfo;
   readonly files: DiskFiles;
-  /** Undefined if the files keep their attributes: they are the user's, or a version of `--atomic`. */
+  /** Undefined if the files keep their attributes: they are the user's, or behind a link. */
   readonly applied: AppliedManifest | undefined;
-  /** True for a version of `--atomic`, which only an update changes or deletes. */
-  readonly isAtomic: boolean;
+  /** True for a download whose path is a link to files that a higher layer has made. Only that layer deletes them. */
+  readonly isBehindLink: boolean;
   /** From `mountsOf`. Undefined if the files are the user's. */
   readonly mounts: readonly string[] | undefined;
   /** @throws {FileError} UNMOUNTED */
@@ -64,7 +64,7 @@ export interface ContentParts {
 export class WritableContent {
   readonly parts: ContentParts;
   readonly #writer: Writer;
-  /** Undefined before the first chunk that may bypass the page cache, and null if the system has no such writes. */
+  /** Undefined before the first piece that may bypass the page cache, and null if the system has no such writes. */
   #direct: DirectWrites | null | undefined;
   #groupTimer: Timer | undefined;
   /** Defined while a full group ends in the background. It never rejects. */
@@ -79,7 +79,7 @@ export class WritableContent {
     this.parts = parts;
   }
 
-  /** Until it resolves, only `put` may be called. */
+  /** Until it resolves, only `write` may be called. */
   get ending(): Promise<void> | undefined {
     return this.#ending;
   }
@@ -111,9 +111,9 @@ export class WritableContent {
     return await this.#changeInTurns(this.#claim(choices));
   }
 
-  async put(chunks: readonly ChunkToWrite[]): Promise<ReturnType<WritingCalls['put']>> {
+  async write(pieces: readonly PieceToWrite[]): Promise<ReturnType<WritingCalls['write']>> {
     const { applied } = this.parts;
-    if (this.#direct === undefined && chunks.some(({ isCold }) => isCold)) {
+    if (this.#direct === undefined && pieces.some(({ isCold }) => isCold)) {
       const native = await loadNative(() => import('../../disk/linux-direct-write.ts'));
       this.#direct = native ? new native.DirectWrites(this.#writer.scope.clock.now) : null;
     }
@@ -122,35 +122,35 @@ export class WritableContent {
     if (this.#mustCheckSpace) await this.#inTurns(this.#checkSpace());
     // The disk is slower than the network.
     if (this.#ending && this.parts.store.isGroupFull) await this.#ending;
-    return this.change(() => this.#put(chunks));
+    return this.change(() => this.#write(pieces));
   }
 
-  finish(looksForChanges: boolean): Promise<FinishedContent> {
-    return this.#changeInTurns(this.#finish(looksForChanges));
+  finish(checksForChanges: boolean): Promise<FinishedContent> {
+    return this.#changeInTurns(this.#finish(checksForChanges));
   }
 
-  lookAt(indexes: readonly number[]): ReturnType<WritingCalls['lookAt']> {
+  inspect(indexes: readonly number[]): ReturnType<WritingCalls['inspect']> {
     this.parts.requireDisks();
-    return this.change((store) => ({ changed: store.doubtChanged(indexes), news: store.takeNews() }));
+    return this.change((store) => ({ changed: store.markChanged(indexes), changes: store.takeChanges() }));
   }
 
   survey(): FileSurvey {
     const { store, files, applied } = this.parts;
     const survey = store.survey(files.folder);
-    return applied?.isDone === false || this.#failure !== undefined ? { ...survey, hasNews: true } : survey;
+    return applied?.isDone === false || this.#failure !== undefined ? { ...survey, needsVerifying: true } : survey;
   }
 
-  doubtAll(): FileNews {
+  markAllUnverified(): FileChanges {
     const { sha1, store, applied } = this.parts;
     this.#failure = undefined;
-    store.doubtAll();
+    store.markAllUnverified();
     if (isWorthRetrying(this.#writer.database.notCopied(sha1) ?? [])) applied?.reopen();
     this.#planEndOfGroup();
-    return store.takeNews();
+    return store.takeChanges();
   }
 
   /** Makes a change. If the last group has failed, throws that error instead. */
-  change<Result>(act: (store: ChunkStore) => Result): Result {
+  change<Result>(act: (store: PieceStore) => Result): Result {
     const { sha1, store } = this.parts;
     const { clock, logger } = this.#writer.scope;
     const failure = this.#failure;
@@ -166,7 +166,7 @@ export class WritableContent {
     }
   }
 
-  /** Ends a group that did not fill up. More chunks may never come, so it also closes the files. */
+  /** Ends a group that did not fill up. More pieces may never come, so it also closes the files. */
   endGroup(): void {
     try {
       this.parts.store.flush();
@@ -206,33 +206,28 @@ export class WritableContent {
     return found;
   }
 
-  /** Returns the paths of the edited files of an `--atomic` version, as `VersionFolders.disown` takes them. */
-  editsInVersion(): string[] {
-    const { info, store, isAtomic } = this.parts;
-    if (!isAtomic) return [];
+  editsBehindLink(): ReturnType<WritingCalls['editsBehindLink']> {
+    const { info, store, files, isBehindLink } = this.parts;
+    if (!isBehindLink) return undefined;
     const isEdited = (index: number): boolean => !unlessFileError(() => !store.mayBeEdited(index));
-    return Array.from(info.files.stored().filter(isEdited), (index) => info.files.textOf(index));
+    const edited = Array.from(info.files.stored().filter(isEdited), (index) => info.files.textOf(index));
+    return { place: { folder: files.folder, savedAs: info.files.top }, edited };
   }
 
   async deleteFiles(): Promise<void> {
-    const { sha1, store, applied, isAtomic, files, info } = this.parts;
+    const { sha1, store, applied, isBehindLink } = this.parts;
     this.#cancelTimer();
     const { indexes, keepsTree } = this.#deletion([sha1]);
     if (applied) await this.#inTurns(applied.deleteAll(indexes, keepsTree));
-    else if (!isAtomic) store.deleteFiles(indexes);
-    else {
-      // The version is deleted later, when the rows that show its edits are gone.
-      const { VersionFolders } = await import('../../../sharing/update/work-folders/version-folders.ts');
-      new VersionFolders({ folder: files.folder, savedAs: info.files.top }).disown(this.editsInVersion());
-    }
+    else if (!isBehindLink) store.deleteFiles(indexes);
   }
 
   #deletion(leaving: readonly string[]): { readonly indexes: number[]; readonly keepsTree: boolean } {
-    const { sha1, store, isAtomic } = this.parts;
+    const { sha1, store, isBehindLink } = this.parts;
     const { database } = this.#writer;
     // The links and empty folders of a download that the user has shared stay too.
     const keepsTree = database.sharedAs(sha1) === 'originals' || database.sharedWithin(sha1, leaving).length > 0;
-    return { indexes: isAtomic ? [] : store.deletable(leaving), keepsTree };
+    return { indexes: isBehindLink ? [] : store.deletable(leaving), keepsTree };
   }
 
   /** Closes the files and cancels the timer. Saves nothing. */
@@ -256,13 +251,13 @@ export class WritableContent {
     requireDisks();
     if (applied && restoresTree) yield* applied.restoreTree();
     const userModified = isAsked ? undefined : store.userModified();
-    if (userModified) return { lost: [], userModified, news: store.takeNews() };
+    if (userModified) return { lost: [], userModified, changes: store.takeChanges() };
     this.#mustCheckSpace = applied !== undefined && !store.have.isFull;
     // Only the manifest shows all holes of a sparse file. Without one, the first write checks: it may have come by
     // then.
     if (this.#mustCheckSpace && (yield* applied!.chunks())) yield* this.#checkSpace();
     if (applied) yield* applied.prepare();
-    return { lost: store.claim(overwrite), news: store.takeNews() };
+    return { lost: store.claim(overwrite), changes: store.takeChanges() };
   }
 
   *#checkSpace(): Steps {
@@ -272,47 +267,49 @@ export class WritableContent {
     this.#mustCheckSpace = false;
   }
 
-  #put(chunks: readonly ChunkToWrite[]): ReturnType<WritingCalls['put']> {
+  #write(pieces: readonly PieceToWrite[]): ReturnType<WritingCalls['write']> {
     const { info, store, requireDisks } = this.parts;
     requireDisks();
     const areRight: boolean[] = [];
     const verified = new Map<number, Uint8Array>();
-    for (const chunk of chunks) {
-      const bytes = receivedBytes(chunk.bytes);
-      const isRight = chunk.isRight ?? hasHash(bytes, hashOfPiece(info, chunk.piece));
+    for (const each of pieces) {
+      const bytes = receivedBytes(each.bytes);
+      const isRight = each.isRight ?? hasHash(bytes, hashOfPiece(info, each.piece));
       areRight.push(isRight);
-      if (isRight) verified.set(chunk.piece, bytes);
+      if (isRight) verified.set(each.piece, bytes);
     }
-    if (this.#direct && chunks.every(({ isCold }) => isCold)) this.#writer.direct = this.#direct;
+    if (this.#direct && pieces.every(({ isCold }) => isCold)) this.#writer.direct = this.#direct;
     try {
-      store.putAll(verified, () => this.#endFullGroup());
+      store.writer.write(verified, () => {
+        if (store.isGroupFull) this.#endFullGroup();
+      });
     } finally {
       this.#writer.direct = undefined;
     }
-    return { areRight, news: store.takeNews() };
+    return { areRight, changes: store.takeChanges() };
   }
 
-  *#finish(looksForChanges: boolean): Steps<FinishedContent> {
+  *#finish(checksForChanges: boolean): Steps<FinishedContent> {
     const { store, requireDisks } = this.parts;
     const { logger } = this.#writer.scope;
     requireDisks();
     store.flush();
-    const changed = looksForChanges ? store.doubtChanged() : [];
+    const changed = checksForChanges ? store.markChanged() : [];
     if (changed.length > 0) {
       logger.info(`${changed.length} pieces are hashed again, because their files have changed`);
-      return { changed, news: store.takeNews(), notCopied: undefined };
+      return { changed, changes: store.takeChanges(), notCopied: undefined };
     }
     const userModified = store.userModified();
     const hasMissing = userModified?.files.some(({ isMissing }) => isMissing);
     const isLeftAlone = hasMissing && hasIgnoredLinks(this.#writer.database, this.parts.info);
     const applied = isLeftAlone ? undefined : this.parts.applied;
-    // Missing chunks would make it apply the manifest again, and bring back the folders that the user has moved.
+    // Missing pieces would make it apply the manifest again, and bring back the folders that the user has moved.
     if (applied && !(userModified && applied.isDone)) yield* applied.prepare();
     store.makeEmptyFiles(userModified);
     const ofFiles = store.finish();
     const notCopied = applied?.isDone === false ? condensed([...ofFiles, ...(yield* applied.finish())]) : undefined;
     applied?.rest();
-    return { changed, news: store.takeNews(), notCopied };
+    return { changed, changes: store.takeChanges(), notCopied };
   }
 
   /** For a change that a large manifest may make long. Other contents are served meanwhile. */

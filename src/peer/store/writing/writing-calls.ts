@@ -3,12 +3,17 @@ import { withBytes } from '../../../runtime/free-buffer.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { type Answers, moving } from '../../../runtime/threads/thread-messages.ts';
 import { bytesOf } from '../../disk/state-table.ts';
-import { storedInfo, takeInfo } from '../content-info.ts';
-import { earlierBlob } from '../earlier-blob.ts';
-import { storedVersion } from '../earlier-version.ts';
-import { openMigrated } from '../migrations/open-migrated.ts';
-import { notOpen, type OpenedContent, type WritingCalls, type WritingThreadOptions } from '../storage-messages.ts';
-import { bytesIn, isUnfinished, recordAt } from '../versions/records.ts';
+import { storedInfo, takeInfo } from '../base/content-info.ts';
+import { earlierBlob } from '../database/earlier-blob.ts';
+import { storedVersion } from '../database/earlier-version.ts';
+import { openMigrated } from '../database/migrations/open-migrated.ts';
+import { bytesIn, isUnfinished, recordAt } from '../database/version-records.ts';
+import {
+  notOpen,
+  type OpenedContent,
+  type WritingCalls,
+  type WritingThreadOptions,
+} from '../messages/storage-messages.ts';
 import { inOrderOfContent } from './content-order.ts';
 import type { OpenContents } from './open-contents.ts';
 import type { WritableContent } from './writable-content.ts';
@@ -60,31 +65,34 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
       const stored = storedVersion(database, sha1);
       return moving(stored, stored?.manifest);
     },
-    put: (sha1, chunks) => opened(sha1).put(chunks),
+    write: (sha1, pieces) => opened(sha1).write(pieces),
     checked: (sha1, piece, isRight) => opened(sha1).change((store) => store.checked(piece, isRight)),
     claim: (sha1, choices) => opened(sha1).claim(choices),
     choose: (sha1, unwanted) => opened(sha1).choose(unwanted),
-    finish: (sha1, looksForChanges) => opened(sha1).finish(looksForChanges),
-    lookAt: (sha1, indexes) => opened(sha1).lookAt(indexes),
+    finish: (sha1, checksForChanges) => opened(sha1).finish(checksForChanges),
+    inspect: (sha1, indexes) => opened(sha1).inspect(indexes),
     userModified: (sha1) => opened(sha1).parts.store.userModified(),
     fileConditions: (sha1, indexes, isShared) => opened(sha1).parts.store.fileConditions(indexes, isShared),
     readUntouched: (sha1, offset, into) => opened(sha1).parts.store.readUntouched(offset, into),
     survey: (sha1) => opened(sha1).survey(),
-    news: (sha1) => opened(sha1).parts.store.takeNews(),
+    takeChanges: (sha1) => opened(sha1).parts.store.takeChanges(),
     verified: (sha1, states) => opened(sha1).change((store) => store.verified(states)),
-    doubtAll: (sha1) => opened(sha1).doubtAll(),
+    markAllUnverified: (sha1) => opened(sha1).markAllUnverified(),
     forgetFiles: (sha1) => contents?.forgetFiles(sha1),
     saveNotCopied: (sha1, notCopied) => database.saveNotCopied(sha1, notCopied),
     close: (sha1) => withContents((loaded) => loaded.close(sha1)),
-    planRemoval: (removal) =>
+    planRemoval: (removal, further) =>
       withContents(async (loaded) => {
         const { planRemoval } = await import('./removal-plan.ts');
-        return await planRemoval(database, removal, loaded);
+        return await planRemoval(database, loaded, removal, further);
       }),
-    async deleteReplaced(place) {
-      const { deleteReplaced } = await import('./removal-plan.ts');
-      deleteReplaced(database, place);
-    },
+    removalEffects: (removal) =>
+      withContents(async (loaded) => {
+        const { removalEffects } = await import('./removal-plan.ts');
+        return await removalEffects(database, loaded, removal);
+      }),
+    editsBehindLink: (sha1) => contents?.find(sha1)?.editsBehindLink(),
+    hasSharesIn: ({ folder, savedAs }) => database.sharedBelow(folder, savedAs).length > 0,
     remove: (sha1, deletesFiles) => withContents((loaded) => loaded.remove(sha1, deletesFiles)),
     chunkPage: (sha1, limit, after) => database.chunkPage(sha1, limit, after),
     recordAt: (place) => recordAt(database, place),

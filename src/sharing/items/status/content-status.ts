@@ -146,7 +146,7 @@ export function activityOf({ state, download }: PeerContent): Activity {
   if (!download) return { done: 0, total: 0, downSpeed: 0, upSpeed: 0, utpPeers: 0, encryptedPeers: 0 };
   const now = download.now();
   const isChecked = state === 'checking';
-  const { bytesDone, doubtful, connections, picker } = download;
+  const { bytesDone, unverified, connections, picker } = download;
   const links = [...connections.sessions.values()].map(({ link }) => link);
   return {
     done: isChecked ? doubtful.meter.total : bytesDone,

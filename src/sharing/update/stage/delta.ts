@@ -1,3 +1,7 @@
+// Only a follower knows of all edits (`trustsRecords`). Any other update compares each file's state with its record, at
+// its start and again before the switch. Without padding, a file that changes its length shifts all later pieces. Their
+// files are then in the delta, and are hashed where they are.
+
 import { commonFiles } from '../../../bittorrent/files/compare-tables.ts';
 import {
   earlierIndex,
@@ -67,7 +71,7 @@ export class Delta {
     return this.#members.has(index);
   }
 
-  /** Once there are `StagedFiles`, use their `include`, which looks at the file. */
+  /** Once there are `StagedFiles`, use their `include`, which inspects the file. */
   add(index: number): void {
     this.#members.add(index);
   }
@@ -98,7 +102,7 @@ export class Delta {
     return indexesOf(other);
   }
 
-  /** Looks at each kept file once, and returns those that the user has changed or removed. */
+  /** Inspects each kept file once, and returns those that the user has changed or removed. */
   findTouched(): number[] {
     return indexesOf(filterRuns(this.#kept(), (from) => !this.#old.isUntouched(from)));
   }

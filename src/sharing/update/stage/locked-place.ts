@@ -6,13 +6,13 @@ import { FileError } from '../../../peer/disk/file-layer.ts';
 import { FolderInUseError, LOCK_FILE, lockFolder } from '../../../peer/disk/folder-lock.ts';
 import { type Place, pathOfPlace } from '../../../peer/disk/place.ts';
 import { codeOf } from '../../../peer/disk/system-errors.ts';
-import { hasHash, hashOfPiece } from '../../../peer/store/piece-hash.ts';
+import { hasHash, hashOfPiece } from '../../../peer/store/base/piece-hash.ts';
+import type { LiveRecord } from '../../../peer/store/database/version-records.ts';
+import type { UserModified } from '../../../peer/store/messages/storage-messages.ts';
 import { EarlierFiles } from '../../../peer/store/reuse/earlier-files.ts';
 import { type ChunkFindings, NO_FINDINGS, type Sought } from '../../../peer/store/reuse/earlier-messages.ts';
 import type { EarlierPart } from '../../../peer/store/reuse/recipes.ts';
 import { usableIndex } from '../../../peer/store/reuse/stored-index.ts';
-import type { UserModified } from '../../../peer/store/storage-messages.ts';
-import type { LiveRecord } from '../../../peer/store/versions/records.ts';
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { UpdateError } from '../switch/update-error.ts';
@@ -33,7 +33,7 @@ interface OpenedUpdate {
   readonly fileCount: number;
   readonly unwanted: Uint8Array;
   readonly have: Uint8Array;
-  readonly doubtful: Uint8Array;
+  readonly unverified: Uint8Array;
 }
 
 /**
@@ -79,9 +79,9 @@ export class LockedPlace {
   async open(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): Promise<OpenedUpdate> {
     // Choosing names may create trial files.
     const update = await this.#withRoom(() => this.#begin({ old, next }));
-    const doubtful = update.survey().bytes;
+    const unverified = update.survey().bytes;
     const { renamed, unwanted } = update.next;
-    return { renamed, fileCount: unwanted.size, unwanted: unwanted.bytes, have: update.files.have.bytes, doubtful };
+    return { renamed, fileCount: unwanted.size, unwanted: unwanted.bytes, have: update.files.have.bytes, unverified };
   }
 
   check(piece: number): boolean {
@@ -93,11 +93,11 @@ export class LockedPlace {
   }
 
   /** Verifies a piece, and takes it if it is right. */
-  async put(piece: number, sent: SentBytes): Promise<boolean> {
+  async write(piece: number, sent: SentBytes): Promise<boolean> {
     const update = this.#staged;
     const bytes = receivedBytes(sent);
     if (!hasHash(bytes, hashOfPiece(update.next.info, piece))) return false;
-    await this.#withRoom(() => (update === this.#staged ? update.files.put(piece, bytes) : undefined));
+    await this.#withRoom(() => (update === this.#staged ? update.files.write(piece, bytes) : undefined));
     return true;
   }
 
@@ -147,8 +147,8 @@ export class LockedPlace {
     return this.#staged.userModified();
   }
 
-  doubtAll(): void {
-    this.#staged.files.doubtAll();
+  markAllUnverified(): void {
+    this.#staged.files.markAllUnverified();
   }
 
   async finish(version: Uint8Array | undefined): Promise<HandOver | { readonly lost: number[] }> {

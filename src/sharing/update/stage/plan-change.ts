@@ -1,9 +1,12 @@
+// A name that only changes its case is a new name, even on a disk that ignores case. A file with another hard link keeps
+// its mode and time; if the publisher changes these, a copy replaces it.
+
 import { MODE_BITS } from '../../../peer/base/manifest/manifest.ts';
 import { FOLDER_MARK, linkMark, type WantedAttributes } from '../../../peer/disk/real-tree.ts';
 import { parentOf, withParents } from '../../../peer/disk/slashed-paths.ts';
 import type { TreeFolder, TreeLink } from '../../../peer/disk/tree/tree.ts';
 import { isPublishers } from '../../../peer/store/ownership/owner.ts';
-import { modeOfCopy } from '../../../peer/store/source-attributes.ts';
+import { modeOfCopy } from '../../../peer/store/pieces/source-attributes.ts';
 import { currentUmask } from '../../../runtime/files/umask.ts';
 import type { ArrivingFile, Change, Displaced, Touched, TouchedFile } from '../switch/change.ts';
 import { hasMark, stampedMark } from '../work-folders/stamps.ts';
@@ -175,15 +178,15 @@ export class ChangePlan {
     const copy = withheld.earlier.get(path);
     // A folder leaves only once it is empty, because the user may have put files there.
     if (copy && copy.mark !== FOLDER_MARK) {
-      const now = live.lookAgain(path);
+      const now = live.statAgain(path);
       return { path, mark: now && hasMark(now, copy.mark) ? copy.mark : undefined, why: 'edited' };
     }
     const link = this.#oldLinks.get(path);
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
     const index = old.indexOf(path);
     const mayBeRetired = (index !== undefined || isCachePath(path)) && !this.#moving.has(path);
-    // The last look may be seconds old, and a mark does not show an edit that keeps the length and the time.
-    const seen = mayBeRetired ? live.lookAgain(path) : undefined;
+    // The last stat may be seconds old, and a mark does not show an edit that keeps the length and the time.
+    const seen = mayBeRetired ? live.statAgain(path) : undefined;
     if (!seen) return { path, why: 'added' };
     const owner = index === undefined ? 'user' : old.ownerOf(index, seen);
     const isCache = !isPublishers(owner) && isProgramCache(live, path, seen);

@@ -5,9 +5,11 @@ import { fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-lay
 import { Bitfield } from '../../../peer/base/bitfield.ts';
 import type { PieceSpan } from '../../../peer/base/needed-bytes.ts';
 import { areKnownZeros } from '../../../peer/base/zeros.ts';
-import { type IsHole, type PunchHole, writeWithHoles } from '../../../peer/disk/holes.ts';
-import { look, withOpen } from '../../../peer/disk/real-tree.ts';
-import { isZeroPiece } from '../../../peer/store/piece-hash.ts';
+import type { IsHole } from '../../../peer/disk/holes.ts';
+import { lstat, withOpen } from '../../../peer/disk/real-tree.ts';
+import { type WriteCalls, writeBytes } from '../../../peer/disk/write-bytes.ts';
+import { isZeroPiece } from '../../../peer/store/base/piece-hash.ts';
+import { partsOfPiece } from '../../../peer/store/base/piece-parts.ts';
 import { PRIVATE_FILE } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
@@ -31,7 +33,7 @@ export interface StagedFilesOptions {
   readonly mayBorrow: (index: number, origin: string) => boolean;
   /** Returns whether a path is one at which only the user can have put a file. */
   readonly isAdded: (path: string) => boolean;
-  readonly punchHole: PunchHole | undefined;
+  readonly writeCalls: WriteCalls;
   readonly isHole: IsHole | undefined;
 }
 
@@ -64,7 +66,7 @@ export class StagedFiles {
     this.#takeOverStaged();
   }
 
-  /** Returns whether a file is outside the delta, so that nobody has looked at it. */
+  /** Returns whether a file is outside the delta, so that nobody has inspected it. */
   isKept(index: number): boolean {
     return this.#options.version.info.files.isStored(index) && !this.#options.delta.has(index);
   }
@@ -142,15 +144,12 @@ export class StagedFiles {
   }
 
   /** Takes a verified piece. */
-  put(piece: number, bytes: Uint8Array): void {
-    const { info } = this.#options.version;
-    let at = 0;
-    for (const { file, offset, length } of spansOf(info, piece)) {
-      const part = bytes.subarray(at, at + length);
-      at += length;
-      if (!info.files.isStored(file) || this.#isBorrowedAs(file, offset, part)) continue;
+  write(piece: number, bytes: Uint8Array): void {
+    const { version, writeCalls } = this.#options;
+    for (const [{ file, offset }, part] of partsOfPiece(version.info, piece, bytes)) {
+      if (this.#isBorrowedAs(file, offset, part)) continue;
       this.stage(file);
-      this.#write(file, (fd) => writeWithHoles(fd, offset, part, this.#options.punchHole));
+      this.#withFile(file, (fd) => writeBytes(fd, offset, [part], writeCalls));
     }
     this.#got(piece);
   }
@@ -217,7 +216,7 @@ export class StagedFiles {
     const length = version.info.files.lengthOf(index);
     disks.create(version.pathOf(index), this.nameOf(index), (at) => closeSync(openSync(at, 'wx', PRIVATE_FILE)));
     try {
-      this.#write(index, (fd) => {
+      this.#withFile(index, (fd) => {
         ftruncateSync(fd, length);
         if (this.borrowed(index) && !this.#copyVerified(index, fd)) ftruncateSync(fd, 0);
         ftruncateSync(fd, length);
@@ -239,13 +238,13 @@ export class StagedFiles {
   }
 
   /** Forgets all pieces. */
-  doubtAll(): void {
+  markAllUnverified(): void {
     for (const piece of [...this.have]) this.have.remove(piece);
     this.takeLost();
   }
 
   /**
-   * Looks at the files of the delta again.
+   * Inspects the files of the delta again.
    * @returns the pieces that are no longer known to be right, since the last call
    */
   takeLost(): number[] {
@@ -254,7 +253,7 @@ export class StagedFiles {
     disks.forget();
     for (const [index, source] of this.#sources.entries()) {
       if (source === 'staged') {
-        if (Number(look(this.pathOf(index))?.size) !== version.info.files.lengthOf(index)) this.#changed(index);
+        if (Number(lstat(this.pathOf(index))?.size) !== version.info.files.lengthOf(index)) this.#changed(index);
       } else if (source && !isUnchanged(source, live.seen(this.originOf(index)))) this.#changed(index);
     }
     const lost = [...this.#lost];
@@ -268,11 +267,11 @@ export class StagedFiles {
    */
   #takeOverStaged(): void {
     const { version, delta, disks } = this.#options;
-    const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => look(folder));
+    const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => lstat(folder));
     const left = new Set(folders.flatMap((folder) => readdirSync(folder).map((name) => join(folder, name))));
     if (left.size === 0) return;
     const take = (index: number, path: string | undefined) => {
-      const stats = path !== undefined && left.has(path) ? look(path) : undefined;
+      const stats = path !== undefined && left.has(path) ? lstat(path) : undefined;
       if (!stats?.isFile() || stats.nlink > 1) return;
       left.delete(path!);
       // An attempt that was undone has given it its final mode.
@@ -284,7 +283,7 @@ export class StagedFiles {
     };
     const names = new Set(left.values().map((path) => basename(path)));
     for (const index of delta.indexes) if (names.has(this.nameOf(index))) take(index, this.pathOf(index));
-    const alike = Map.groupBy(left, (path) => `${look(path)?.size} ${dirname(path)}`);
+    const alike = Map.groupBy(left, (path) => `${lstat(path)?.size} ${dirname(path)}`);
     for (const index of delta.indexes.filter((each) => left.size > 0 && !this.#sources.get(each))) {
       take(index, alike.get(`${version.info.files.lengthOf(index)} ${dirname(this.pathOf(index))}`)?.pop());
     }
@@ -314,7 +313,7 @@ export class StagedFiles {
   #changed(index: number): void {
     const { live, version } = this.#options;
     for (const piece of piecesOf(version.info, index)) if (this.have.remove(piece)) this.#lost.add(piece);
-    live.lookAgain(this.originOf(index));
+    live.statAgain(this.originOf(index));
     this.#sources.set(index, this.#borrow(index));
   }
 
@@ -325,7 +324,7 @@ export class StagedFiles {
     if (source === undefined) return false;
     const isRead =
       source === 'staged'
-        ? look(this.pathOf(index)) !== undefined && withOpen(this.pathOf(index), (fd) => readAll(fd, offset, into))
+        ? lstat(this.pathOf(index)) !== undefined && withOpen(this.pathOf(index), (fd) => readAll(fd, offset, into))
         : live.read(this.originOf(index), mustBeAsSeen ? source : undefined, offset, into);
     if (!isRead) this.#changed(index);
     return isRead;
@@ -334,7 +333,7 @@ export class StagedFiles {
   #hasHole(index: number, offset: number, length: number): boolean {
     const { live, isHole } = this.#options;
     if (this.borrowed(index)) return live.hasHole(this.originOf(index), undefined, offset, length);
-    if (!isHole || !this.isStaged(index) || !look(this.pathOf(index))) return false;
+    if (!isHole || !this.isStaged(index) || !lstat(this.pathOf(index))) return false;
     return withOpen(this.pathOf(index), (fd) => isHole(fd, offset, length));
   }
 
@@ -353,7 +352,7 @@ export class StagedFiles {
 
   /** @returns false if the borrowed file has changed */
   #copyVerified(index: number, fd: number): boolean {
-    const { version, punchHole } = this.#options;
+    const { version, writeCalls } = this.#options;
     const { files, pieceLength } = version.info;
     const offset = files.offsetOf(index);
     const length = files.lengthOf(index);
@@ -363,13 +362,13 @@ export class StagedFiles {
       const end = Math.min(length, (piece + 1) * pieceLength - offset);
       return inSteps(start, end - start, (at, bytes) => {
         const isRead = this.#readFile(index, at, bytes);
-        if (isRead) writeWithHoles(fd, at, bytes, punchHole);
+        if (isRead) writeBytes(fd, at, [bytes], writeCalls);
         return isRead;
       });
     });
   }
 
-  #write(index: number, act: (fd: number) => void): void {
+  #withFile(index: number, act: (fd: number) => void): void {
     const fd = openSync(this.pathOf(index), 'r+');
     try {
       act(fd);

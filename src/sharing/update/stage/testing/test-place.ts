@@ -3,11 +3,11 @@ import { formatInfoHash } from '../../../../bittorrent/info-hash.ts';
 import { Bitfield } from '../../../../peer/base/bitfield.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../../../peer/base/manifest/testing/test-manifest.ts';
 import type { Place } from '../../../../peer/disk/place.ts';
-import { FILES_PER_ROW } from '../../../../peer/store/database-format.ts';
-import { readMetainfo } from '../../../../peer/store/local-metainfo.ts';
-import { markIn } from '../../../../peer/store/ownership/file-stamp.ts';
-import type { PackedEntries } from '../../../../peer/store/versions/file-entries.ts';
-import type { LiveRecord, NewRecord } from '../../../../peer/store/versions/records.ts';
+import { markIn } from '../../../../peer/store/base/file-stamp.ts';
+import { readMetainfo } from '../../../../peer/store/base/local-metainfo.ts';
+import { FILES_PER_ROW } from '../../../../peer/store/database/database-format.ts';
+import type { PackedEntries } from '../../../../peer/store/database/file-entries.ts';
+import type { LiveRecord, NewRecord } from '../../../../peer/store/database/version-records.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import type { KeptFile } from '../../work-folders/kept-files.ts';
 import type { HandOver } from '../hand-over.ts';
@@ -58,7 +58,7 @@ export class TestPlace {
     this.#calls = calls;
     const { metainfo, info } = testManifest({ nothing: 'x' }, { name: 'lesson' });
     const unknown = { manifest: undefined, manifestHash: undefined, version: undefined, unwanted: undefined };
-    const files = { chunks: [], stamps: [], made: [], madeFolder: undefined, isApplied: false };
+    const files = { pieceOffsets: [], stamps: [], made: [], madeFolder: undefined, isApplied: false };
     this.record = { sha1: formatInfoHash(info.infoHash), metainfo, renamed: new Map(), ...unknown, ...files };
   }
 
@@ -74,15 +74,15 @@ export class TestPlace {
       const opened = await locked.open(this.liveRecord(), { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const have = Bitfield.fromWire(opened.have, info.pieceCount);
-      const doubtful = Bitfield.fromWire(opened.doubtful, info.pieceCount);
+      const unverified = Bitfield.fromWire(opened.unverified, info.pieceCount);
       const spared = new Set(this.style.onEdit === 'keep' ? locked.userModified().pieces : []);
-      this.work = { hashed: doubtful.count, fetched: 0 };
+      this.work = { hashed: unverified.count, fetched: 0 };
       for (let pieces = [...Bitfield.full(info.pieceCount)].filter((piece) => !have.has(piece)); ;) {
         for (const piece of pieces) {
-          if (doubtful.has(piece) && locked.check(piece)) continue;
+          if (unverified.has(piece) && locked.check(piece)) continue;
           if (spared.delete(piece)) continue;
           this.work.fetched++;
-          await locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
+          await locked.write(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
         }
         this.beforeSwitch();
         const finished = await locked.finish(undefined);
@@ -96,7 +96,7 @@ export class TestPlace {
   stage(
     { info, metainfo, data }: TestTree,
     pieces: Iterable<number> = Bitfield.full(info.pieceCount),
-    look = (_: LockedPlace) => {},
+    inspect = (_: LockedPlace) => {},
   ): Promise<void> {
     return this.#locked(async (locked) => {
       await locked.open(this.liveRecord(), {
@@ -105,9 +105,9 @@ export class TestPlace {
         manifest: undefined,
         unwanted: undefined,
       });
-      look(locked);
+      inspect(locked);
       for (const piece of pieces)
-        await locked.put(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
+        await locked.write(piece, data.subarray(piece * info.pieceLength, (piece + 1) * info.pieceLength));
     });
   }
 
@@ -168,7 +168,7 @@ export class TestPlace {
       ...record,
       ...this.#entriesOf(record),
       isApplied: true,
-      chunks: record.isProven ? record.chunks : [],
+      pieceOffsets: record.isProven ? record.pieceOffsets : [],
     };
     this.kept.push(...kept);
     locked.handedOver();

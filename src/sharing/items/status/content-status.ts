@@ -149,9 +149,9 @@ export function activityOf({ state, download }: PeerContent): Activity {
   const { bytesDone, unverified, connections, picker } = download;
   const links = [...connections.sessions.values()].map(({ link }) => link);
   return {
-    done: isChecked ? doubtful.meter.total : bytesDone,
-    total: isChecked ? doubtful.bytesToCheck : bytesDone + picker.fileBytesLeft,
-    downSpeed: (isChecked ? doubtful.meter : connections.downMeter).bytesPerSecond(now),
+    done: isChecked ? unverified.meter.total : bytesDone,
+    total: isChecked ? unverified.bytesToCheck : bytesDone + picker.fileBytesLeft,
+    downSpeed: (isChecked ? unverified.meter : connections.downMeter).bytesPerSecond(now),
     upSpeed: connections.upMeter.bytesPerSecond(now),
     reuseSpeed: download.filler.meter.bytesPerSecond(now),
     utpPeers: links.filter(({ transport }) => transport === 'utp').length,

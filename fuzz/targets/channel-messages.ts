@@ -5,7 +5,7 @@ import {
   ChannelParser,
   encodeChannelMessage,
   NONCE_BYTES,
-} from '../../src/sharing/send/private/channel-messages.ts';
+} from '../../src/sharing/send/channel/channel-messages.ts';
 import { folderOfSender } from '../../src/sharing/send/sender-folder.ts';
 import { anyBytes, anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
@@ -13,7 +13,7 @@ import type { Target } from '../target.ts';
 /** What sender and recipient of `send` tell each other. Without a key, anybody can be either. */
 export const channelMessages: Target = {
   name: 'channel-messages',
-  covers: ['sharing/send/private/channel-messages.ts'],
+  covers: ['sharing/send/channel/channel-messages.ts'],
   refusals: [ChannelError],
   tokens: ['4:kind', '5:hello', '5:peers', '6:secret', '5:bytes', '4:port', '10:isNewcomer'],
   sample(random) {

@@ -12,7 +12,7 @@ import { MachineSearch, type MachineSearchOptions, type SearchEvents } from './m
 import type { KnownMachine, MachineTable } from './machine-table.ts';
 import { ENTRY_BYTES } from './message-fields.ts';
 import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
-import type { PrivateSender } from './private/private-sender.ts';
+import type { PrivateSender } from './channel/channel-sender.ts';
 import type { Recipient } from './recipient-row.ts';
 import { Recipients } from './recipients.ts';
 import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';

@@ -6,8 +6,8 @@ import { generateMemberKey, type MemberKey } from '../../cluster/transport/membe
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Room } from '../items/testing/room.ts';
 import { ContentOffers, type OfferedContent } from './content-offers.ts';
-import { Confirmations } from './private/confirmations.ts';
-import { PrivateSender } from './private/private-sender.ts';
+import { Confirmations } from './channel/confirmations.ts';
+import { PrivateSender } from './channel/channel-sender.ts';
 import type { Recipient } from './recipient-row.ts';
 import { Recipients } from './recipients.ts';
 import { acceptNext } from './testing/offer-steps.ts';

@@ -15,7 +15,7 @@ import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
 import type { ForeignOffer, Offer } from './offer-messages.ts';
 import type { OfferRoute } from './offer-route.ts';
 import { ForeignOffers } from './other-protocol.ts';
-import { type IncomingCode, PrivateReceiver, type PrivateReceiverOptions } from './private/private-receiver.ts';
+import { type IncomingCode, PrivateReceiver, type PrivateReceiverOptions } from './channel/channel-receiver.ts';
 import { NOTHING } from './received-content.ts';
 import {
   EXPIRED_MS,

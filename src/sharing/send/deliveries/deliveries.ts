@@ -27,7 +27,7 @@ import type { ContentOffers, ContentOffersOptions } from '../content-offers.ts';
 import type { DeliveryMode } from '../delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../machine-table.ts';
 import { upgradeReasonOf } from '../other-protocol.ts';
-import { Confirmations } from '../private/confirmations.ts';
+import { Confirmations } from '../channel/confirmations.ts';
 import { circleOf, type SeenMachine, SeenMachines } from '../seen-machines.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { coversTarget, isAddress } from '../targets.ts';

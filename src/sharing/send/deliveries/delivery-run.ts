@@ -13,7 +13,7 @@ import type { KnownMachine } from '../machine-table.ts';
 import { ownCards } from '../network-cards.ts';
 import { identityOf } from '../offer-datagrams.ts';
 import { answerFields, type Offer, type Report } from '../offer-messages.ts';
-import { PrivateSender, type PrivateSenderOptions } from '../private/private-sender.ts';
+import { PrivateSender, type PrivateSenderOptions } from '../channel/channel-sender.ts';
 import type { Recipients } from '../recipients.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { sentAs } from '../targets.ts';

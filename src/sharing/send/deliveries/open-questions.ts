@@ -6,7 +6,7 @@ import type { CodeQuestion } from '../../base/peer-control.ts';
 import { PeerError } from '../../base/peer-error.ts';
 
 /** A command asks its own user instead. */
-export { Confirmations } from '../private/confirmations.ts';
+export { Confirmations } from '../channel/confirmations.ts';
 
 const ID_BYTES = 8;
 

@@ -15,7 +15,7 @@ import { acceptNext, rowOf } from '../testing/offer-steps.ts';
 import { Channel, channelKey } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';
 import { Confirmations } from './confirmations.ts';
-import { PrivateSender } from './private-sender.ts';
+import { PrivateSender } from './channel-sender.ts';
 import { signChannel } from './proofs.ts';
 import { pairAsRecipient } from './short-code.ts';
 

@@ -19,7 +19,7 @@ import { sentAs } from '../targets.ts';
 import { Channel, channelKey } from './channel.ts';
 import { ChannelError, type ChannelMessage, NONCE_BYTES } from './channel-messages.ts';
 import type { Confirmations } from './confirmations.ts';
-import { Introductions, type Joined } from './introductions.ts';
+import { Introductions, type Joined } from './peer-exchange.ts';
 import { hasSignedChannel, keyOfPass, proofOfKey, signChannel } from './proofs.ts';
 import { PAIRINGS, pairAsSender } from './short-code.ts';
 

@@ -8,7 +8,7 @@ import { type SigningKey, signingKey } from '../../../runtime/ed25519.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { encodeMessage, type Offer, type Refusal, type Report } from '../offer-messages.ts';
 import { Channel, channelKey } from './channel.ts';
-import { ChannelRoute, type ChannelRouteOptions } from './channel-route.ts';
+import { ChannelRoute, type ChannelRouteOptions } from './private-access.ts';
 import { signChannel } from './proofs.ts';
 import { PAIRINGS, pairAsRecipient } from './short-code.ts';
 

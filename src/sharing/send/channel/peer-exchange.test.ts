@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { ENOUGH_NEIGHBOURS, FIRST_NEIGHBOURS } from '../../../peer/swarm/neighbours/neighbour-graph.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
-import { Introductions } from './introductions.ts';
+import { Introductions } from './peer-exchange.ts';
 
 /** Thirty recipients, each with its index as its port. `told` has `isNewcomer` by the port of each neighbour. */
 function crowd(t: TestContext, isComplete: (index: number) => boolean, needsSwarm = () => true) {

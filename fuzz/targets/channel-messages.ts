@@ -10,7 +10,7 @@ import { folderOfSender } from '../../src/sharing/send/sender-folder.ts';
 import { anyBytes, anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
-/** What sender and recipient of `send` tell each other. Without a key, anybody can be either. */
+/** What sender and recipient of an offer tell each other. Without a key, anybody can be either. */
 export const channelMessages: Target = {
   name: 'channel-messages',
   covers: ['sharing/send/channel/channel-messages.ts'],
@@ -19,8 +19,16 @@ export const channelMessages: Target = {
   sample(random) {
     const port = random.integer(1, 65_535);
     const proof = exactBytes(random, NONCE_BYTES);
+    const identity = { machine: exactBytes(random, 8), instance: exactBytes(random, 8) };
     const messages: ChannelMessage[] = [
-      { kind: 'hello', calledAs: anyText(random), port, publicKey: proof, signature: anyBytes(random, 70) },
+      {
+        kind: 'hello',
+        ...identity,
+        calledAs: anyText(random),
+        port,
+        publicKey: proof,
+        signature: anyBytes(random, 70),
+      },
       { kind: 'terms', proof, signature: anyBytes(random, 70) },
       { kind: 'unconfirmed', isAsking: random.chance(0.5) },
       {

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { DELIVERY_MODES } from '../../src/sharing/send/delivery-mode.ts';
+import { decodeMessage, encodeMessage } from '../../src/sharing/send/machine-messages.ts';
 import { MAX_TEXT_BYTES } from '../../src/sharing/send/message-fields.ts';
-import { decodeMessage, encodeMessage } from '../../src/sharing/send/offer-messages.ts';
+import {
+  decodeOfferMessage,
+  encodeOfferMessage,
+  type Offer,
+  type Report,
+} from '../../src/sharing/send/offer-messages.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
@@ -9,7 +15,7 @@ import type { Target } from '../target.ts';
 /** Offers of contents to other machines, their reports, and what machines say about themselves. Without a key, anybody can send them. */
 export const contentOffers: Target = {
   name: 'content-offers',
-  covers: ['sharing/send/offer-messages.ts'],
+  covers: ['sharing/send/machine-messages.ts', 'sharing/send/offer-messages.ts'],
   refusals: [],
   sample(random) {
     const infoHash = exactBytes(random, 20);
@@ -23,50 +29,39 @@ export const contentOffers: Target = {
       const optional = random.chance(0.5) && { protocol: 2, keyMark: run, member: machine, port: 1 };
       return encodeMessage({ kind: 'hello', run, machine, instance: challenge, ...about, ...optional });
     }
-    if (random.chance(0.1))
-      return encodeMessage({ kind: 'foreignOffer', infoHash, run, port: 1, from: name, to: texts() });
+    const claim = { machine, instance: challenge, port: 1, name, calledAs: 'all', alsoCalled: texts() };
+    const progress = { bytesDone: anyNumber(random), bytesPerSecond: 0, reason: name };
+    const addressed = { run, from: name, to: texts() };
+    if (random.chance(0.3)) {
+      const kind = random.pick(['invitation', 'foreignOffer', 'foreignInvitation', 'ack', 'refusal'] as const);
+      const isPublic = random.chance(0.5);
+      return encodeMessage({ kind, id: infoHash, ...addressed, ...claim, ...progress, state: 3, challenge, isPublic });
+    }
     if (random.chance(0.5)) {
-      const to = texts();
-      const echo = random.pick([undefined, challenge]);
-      return encodeMessage({
-        kind: 'offer',
-        infoHash,
-        run,
-        name,
-        size: anyNumber(random),
-        port: 1,
-        from: name,
-        to,
-        echo,
-        isInvitation: random.pick([undefined, true] as const),
-        mode: random.pick(DELIVERY_MODES),
-      });
+      const mode = random.pick(DELIVERY_MODES);
+      return encodeOfferMessage({ kind: 'offer', infoHash, name, size: anyNumber(random), mode, ...addressed });
     }
     const state = random.pick(['asked', 'done', 'paused'] as const);
-    const progress = { state, bytesDone: anyNumber(random), bytesPerSecond: 0, reason: random.pick([undefined, name]) };
-    const replaced = { replacedIn: name, replacedFiles: anyNumber(random) };
-    return encodeMessage({
-      kind: random.pick(['report', 'refusal'] as const),
-      instance: run,
-      port: 1,
-      alsoCalled: texts(),
-      infoHash,
-      run,
-      challenge,
-      machine,
-      name,
-      calledAs: 'all',
-      ...progress,
-      ...(random.chance(0.5) && replaced),
-    });
+    const replaced = random.chance(0.5) && { replacedIn: name, replacedFiles: anyNumber(random) };
+    return encodeOfferMessage({ kind: 'report', run, state, ...claim, ...progress, ...replaced });
   },
   check(input) {
-    const message = decodeMessage(input);
-    for (const value of Object.values(message ?? {}).flat()) {
-      if (typeof value === 'string') assert.ok(Buffer.byteLength(value) <= MAX_TEXT_BYTES);
-    }
-    // Long and invalid texts change when they are encoded, but only once.
-    const written = message && decodeMessage(encodeMessage(message));
-    if (written) assertSameAgain(decodeMessage(encodeMessage(written)), written);
+    checkCodec(input, decodeMessage, encodeMessage);
+    checkCodec<Offer | Report>(input, (bytes) => decodeOfferMessage('offer', bytes), encodeOfferMessage);
+    checkCodec<Offer | Report>(input, (bytes) => decodeOfferMessage('report', bytes), encodeOfferMessage);
   },
 };
+
+function checkCodec<Message extends object>(
+  input: Uint8Array,
+  decode: (bytes: Uint8Array) => Message | undefined,
+  encode: (message: Message) => Uint8Array,
+): void {
+  const message = decode(input);
+  for (const value of Object.values(message ?? {}).flat()) {
+    if (typeof value === 'string') assert.ok(Buffer.byteLength(value) <= MAX_TEXT_BYTES);
+  }
+  // Long and invalid texts change when they are encoded, but only once.
+  const written = message && decode(encode(message));
+  if (written) assertSameAgain(decode(encode(written)), written);
+}

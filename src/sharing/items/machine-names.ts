@@ -1,4 +1,4 @@
-import { ALL_MACHINES } from '../send/offer-messages.ts';
+import { ALL_MACHINES } from '../send/machine-messages.ts';
 import { answersTo, isSameAddress, sentAs } from '../send/targets.ts';
 
 export { OWN_MACHINE } from '../send/silent-targets.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Room } from '../items/testing/room.ts';
-import { OfferListener } from './offer-listener.ts';
+import { OfferChannel } from './channel/offer-channel.ts';
 import { rowOf } from './testing/offer-steps.ts';
 
 /** Lets a test stop a machine at the moment when a content has left its list, and the next one has not entered. */
@@ -26,7 +26,7 @@ async function openPair(t, name: string) {
     };
     const releaseAfterReport = async () => {
       await reached.promise;
-      const { mock: reports } = t.mock.method(OfferListener.prototype, 'reportOf');
+      const { mock: reports } = t.mock.method(OfferChannel.prototype, 'report');
       await waitFor('a report', () => reports.callCount() > 0);
       released.resolve();
     };

@@ -1,20 +1,16 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { PeerTransportError } from '../../peer/base/transport/peer-transport.ts';
 import { Network } from '../../peer/discovery/network/network.ts';
-import { Scope } from '../../runtime/scope.ts';
-import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { HOST, Room } from '../items/testing/room.ts';
 import { ContentOffers } from './content-offers.ts';
 import { OfferListener } from './offer-listener.ts';
-import { ReceivedOffers } from './received-offers.ts';
-import { Recipients } from './recipients.ts';
+import { acceptNext, rowOf } from './testing/offer-steps.ts';
 
 test('a machine that `send` names beside its label answers for both', async (t) => {
   const room = new Room(t);
@@ -30,29 +26,32 @@ test('a machine that `send` names beside its label answers for both', async (t) 
   await waitFor('only complete machines', () => rows().join() === 'pc-7 done,pc-8 done');
 });
 
-test('a machine that receives nothing is noticed', async (t) => {
-  const scope = Scope.root();
-  const network = new Network({ scope, group: testNetwork().group, interfaces: [HOST] });
-  t.after(() => network.close());
-  const common = { scope, discovery: { network, meetings: [] }, key: generateMemberKey() };
-  const received = await ReceivedOffers.open({
-    ...common,
-    peer: {
-      scope,
-      port: 2,
-      machineDiscovery: common.discovery,
-      discovery: { network, networks: { around: () => ({ ids: [] }) } },
-      contents: { all: [], get: () => undefined, download: () => new Promise(() => {}) },
-    },
-    machine: { name: 'pc-7', labels: [], folder: 'data' },
-    downloads: temporaryFolder(),
+for (const key of [null, generateMemberKey()]) {
+  test(`a sender that nobody can connect to still delivers a public content ${key ? 'with' : 'without'} a key`, async (t) => {
+    const room = new Room(t);
+    const [sender, pupil] = await Promise.all(['sender', 'pupil'].map((each) => room.machine(each, key)));
+    const refuse = () => Promise.reject(new PeerTransportError('REFUSED', 'the sender is behind a NAT'));
+    const { transport, pskTls } = pupil.peer.manager;
+    for (const way of [transport, pskTls]) t.mock.method(way, 'connect', refuse);
+    writeFileSync(room.path('exam.txt'), 'Question 1');
+    const { sha1 } = await sender.control.share(room.path('exam.txt'));
+    const delivery = await sender.control.offer(sha1, ['pupil']);
+    if (!key) await acceptNext(pupil);
+    await rowOf(delivery, 'pupil', 'done');
   });
-  t.after(() => received.close());
-  const stalled: PeerEndpoint[] = [];
-  const offers = await ContentOffers.open({ ...common, port: 1, onStalled: (_, peer) => stalled.push(peer) });
-  t.after(() => offers.close());
-  offers.offer({ infoHash: randomBytes(20), name: 'exam.txt', size: 10 }, new Recipients(['pc-7'], scope));
-  assert.deepEqual(await waitFor('a stalled machine', () => stalled[0]), { host: HOST, port: 2 });
+}
+
+test('a public offer needs no code, and can be accepted after its sender has withdrawn it', async (t) => {
+  const room = new Room(t);
+  const [sender, pupil] = await Promise.all(['sender', 'pupil'].map((each) => room.machine(each)));
+  writeFileSync(room.path('exam.txt'), 'Question 1');
+  const { sha1 } = await sender.control.share(room.path('exam.txt'));
+  const delivery = await sender.control.offer(sha1, ['pupil']);
+  assert.equal((await rowOf(delivery, 'pupil', 'asked')).code, undefined);
+  assert.deepEqual(pupil.service.status.codes.incoming, []);
+  await sender.control.deliveries.withdraw(sha1);
+  await acceptNext(pupil);
+  await waitFor('the download', () => pupil.peer.contents.get(sha1)?.state === 'seeding');
 });
 
 test('the list waits longer for a first machine, and a stall does not use up its time', async (t) => {
@@ -65,7 +64,7 @@ test('the list waits longer for a first machine, and a stall does not use up its
   const listed = offers.machines();
   await clock.advance(1_800);
   const machine = { name: 'pc-7', labels: [], folder: 'data' };
-  const listener = new OfferListener({ ...common, port: 2, machine, onOffer: () => {} });
+  const listener = new OfferListener({ ...common, port: 2, machine, onInvitation: () => {} });
   await listener.listen();
   clock.tick(3_000);
   await waitFor('the answer', async () => (await offers.machines()).length > 0);

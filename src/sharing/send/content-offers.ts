@@ -1,5 +1,5 @@
-// Repeats the offers of all deliveries, and passes each report to the `Recipients` of its delivery. The search for
-// machines runs only while something is offered, awaited or listed.
+// Invites the machines of all deliveries, repeats the offers in their channels, and passes each report to the
+// `Recipients` of its delivery. The search for machines runs only while something is offered, awaited or listed.
 
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
@@ -8,11 +8,12 @@ import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { Wakeup } from '../../runtime/wakeup.ts';
 import { MAX_MACHINES } from '../machines/machine-ids.ts';
+import type { Caller, ChannelSender } from './channel/channel-sender.ts';
+import { type Ack, type Invitation, MAX_TARGETS_BYTES, TOKEN_BYTES } from './machine-messages.ts';
 import { MachineSearch, type MachineSearchOptions, type SearchEvents } from './machine-search.ts';
 import type { KnownMachine, MachineTable } from './machine-table.ts';
 import { ENTRY_BYTES } from './message-fields.ts';
-import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
-import type { PrivateSender } from './channel/channel-sender.ts';
+import type { Offer, Report } from './offer-messages.ts';
 import type { Recipient } from './recipient-row.ts';
 import { Recipients } from './recipients.ts';
 import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';
@@ -49,7 +50,7 @@ export interface OfferedContent {
   /** For these two, see `Offer`. */
   readonly files?: number | undefined;
   readonly isResumed?: boolean | undefined;
-  /** Adds the fields that change with the version or the targets. The machine is undefined in a channel. */
+  /** Adds the fields that change with the version or the targets. */
   readonly complete?: ((offer: Offer, machine: KnownMachine | undefined) => Offer) | undefined;
   /** Answers the `question` of a report. */
   readonly answer?: (report: Report, machine: KnownMachine | undefined) => Promise<Uint8Array | undefined>;
@@ -75,7 +76,9 @@ interface Offered {
   readonly hasAddresses: boolean;
   readonly run: Uint8Array;
   readonly recipients: Recipients;
-  readonly carrier: PrivateSender | undefined;
+  readonly channels: ChannelSender;
+  /** Since when each machine has tried to connect, by id. */
+  readonly connectingAtMs: Map<string, number>;
   /** Since when each machine has received nothing, by id. */
   readonly stalledAtMs: Map<string, number>;
   /** Whether the other logins of each machine have had time to answer, by id. */
@@ -90,7 +93,7 @@ interface Offered {
  * const { scope, discovery, port } = peer;
  * const offers = await ContentOffers.open({ scope, discovery, key: null, port });
  * const recipients = new Recipients(['lab-a'], scope);
- * offers.offer(content, recipients);
+ * offers.offer(content, recipients, channels);
  * recipients.changes.on(() => show(recipients.rows)); // [{ name: 'lab-a-01', state: 'downloading', ... }, ...]
  * ```
  */
@@ -101,8 +104,8 @@ export class ContentOffers {
   readonly #search: MachineSearch;
   /** By sha1. */
   readonly #offered = new Map<string, Offered>();
-  /** By the hash in their datagrams, which is not the sha1 for private contents. */
-  readonly #announced = new Map<string, Offered>();
+  /** By the id in their invitations. */
+  readonly #invitations = new Map<string, Offered>();
   /** By the endpoint of a machine's peer. */
   readonly #admittedAtMs = new RecentMap<string, number>(MAX_MACHINES);
   /** The number of open scopes of `keepSearching`. */
@@ -131,7 +134,7 @@ export class ContentOffers {
     const scope = options.scope.child();
     this.#scope = scope;
     const events: SearchEvents = {
-      report: (report, host, reply) => this.#receive(report, host, reply),
+      acknowledged: (ack, host) => this.#acknowledged(ack, host),
       found: (machine) => {
         for (const offered of this.#offered.values()) this.#sendTo(machine, offered, true);
       },
@@ -144,11 +147,8 @@ export class ContentOffers {
     });
   }
 
-  /**
-   * Offers a content, in place of an earlier offer of it. Machines that already have it check it again.
-   * @param carrier for a private content
-   */
-  offer(content: OfferedContent, recipients: Recipients, carrier?: PrivateSender): void {
+  /** Offers a content, in place of an earlier offer of it. Machines that already have it check it again. */
+  offer(content: OfferedContent, recipients: Recipients, channels: ChannelSender): void {
     const sha1 = formatInfoHash(content.infoHash);
     const { random, logger } = this.#scope;
     const { to } = recipients;
@@ -163,14 +163,19 @@ export class ContentOffers {
       hasAddresses,
       run,
       recipients,
-      carrier,
+      channels,
+      connectingAtMs: new Map(),
       stalledAtMs: new Map(),
       logins: new Map(),
       repeats: 0,
     };
     this.#offered.set(sha1, offered);
-    this.#announced.set(formatInfoHash(carrier?.id ?? content.infoHash), offered);
-    if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
+    this.#invitations.set(formatInfoHash(channels.id), offered);
+    channels.listen({
+      isOwed: (caller) => this.#isOwed(offered, caller),
+      offerFor: (caller) => this.#offerFor(offered, caller),
+      receive: (report, host, code, reply) => this.#receive(offered, report, host, code, reply),
+    });
     this.search();
     this.#search.callAt(targets.filter(isAddress));
     recipients.beginRun(this.#search, content.hasLongList);
@@ -186,11 +191,13 @@ export class ContentOffers {
 
   /** Ends an offer. Machines that have begun to download continue. */
   withdraw(sha1: string): void {
-    const { carrier, recipients } = this.#offered.get(sha1) ?? {};
-    recipients?.endRun();
-    if (this.#offered.delete(sha1)) this.#scope.logger.debug(`the offer of ${sha1} has ended`);
-    this.#announced.delete(carrier ? formatInfoHash(carrier.id) : sha1);
-    void carrier?.close();
+    const offered = this.#offered.get(sha1);
+    if (!offered) return;
+    offered.recipients.endRun();
+    this.#offered.delete(sha1);
+    this.#invitations.delete(formatInfoHash(offered.channels.id));
+    this.#scope.logger.debug(`the offer of ${sha1} has ended`);
+    void offered.channels.close();
   }
 
   /**
@@ -298,7 +305,7 @@ export class ContentOffers {
   }
 
   #announce(offered: Offered, isFirst: boolean): void {
-    const { carrier, recipients } = offered;
+    const { channels, recipients } = offered;
     // After a sleep of this machine, the timer for the term is late.
     if (recipients.hasExpired) {
       recipients.changes.emit(true);
@@ -306,11 +313,11 @@ export class ContentOffers {
     }
     offered.repeats++;
     for (const machine of this.table.present) this.#sendTo(machine, offered, isFirst);
-    // Complete recipients help those that are behind.
-    if (carrier && isLate(offered) && !recipients.rows.some(({ state }) => state === 'downloading')) {
-      carrier.dismiss((report) => !recipients.needsOffers(this.table.idOf(report) ?? ''));
-    }
-    carrier?.ask((calledAs, peer) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, peer)));
+    // Complete recipients of a private content need their channels to find those that are behind.
+    const mayHelp = () => !channels.isPublic && recipients.rows.some(({ state }) => state === 'downloading');
+    if (isLate(offered) && !mayHelp())
+      channels.dismiss((report) => !recipients.needsOffers(this.table.idOf(report) ?? ''));
+    channels.repeat();
   }
 
   #sendTo(machine: KnownMachine, offered: Offered, isFirst: boolean): void {
@@ -327,11 +334,11 @@ export class ContentOffers {
     const own = [...new Set(offered.recipients.targetsOf(machine).map(sentAs))];
     const { hello, mailbox } = machine.contact!;
     const { port } = hello;
-    // A machine follows an invitation without waiting for a reply to its report.
+    // A machine follows an invitation without waiting for a reply to its ack.
     if (isFirst && port && own.length > 0) this.#admit({ host: mailbox.host, port });
     const addressee = offered.hasAddresses && { instance: hello.instance };
     for (const targets of inDatagrams(own)) {
-      this.#search.send({ ...this.#datagramOf(offered, targets, machine), ...addressee }, mailbox);
+      this.#search.invite({ ...this.#invitationTo(offered, targets), ...addressee }, mailbox);
     }
   }
 
@@ -347,19 +354,26 @@ export class ContentOffers {
     if (machine && isOffered) this.#sendTo(machine, offered, true);
   }
 
-  /** Returns the target by which a machine answered an invitation, and the others that include the same machine. */
-  #targetsBeside({ recipients }: Offered, calledAs: string, peer: PeerEndpoint): readonly string[] {
-    const machine = this.table.withPeerAt(peer);
-    const others = machine ? recipients.targetsOf(machine).map(sentAs) : [];
-    return inDatagrams([...new Set([calledAs, ...others])])[0];
+  #isOwed({ recipients }: Offered, caller: Caller): boolean {
+    const machine = this.table.withProcess(caller);
+    if (!machine || !recipients.needsOffers(machine.id)) return false;
+    return recipients.targetsOf(machine).some((target) => sentAs(target) === caller.calledAs);
   }
 
-  #receive(report: Report, host: string, reply: (offer: Offer) => void): void {
-    const offered = this.#announced.get(formatInfoHash(report.infoHash));
-    if (offered === undefined || Buffer.compare(report.run, offered.run) !== 0) return;
-    // Before the reply, so that the machine finds the way open.
-    if (report.state !== 'done' && report.state !== 'declined') this.#admit({ host, port: report.port });
-    if (!offered.carrier) this.#heard(offered, report, host, undefined, reply);
+  /** Each ack shows that its machine has no channel yet. */
+  #acknowledged(ack: Ack, host: string): void {
+    const offered = this.#invitations.get(formatInfoHash(ack.id));
+    if (!offered) return;
+    this.#admit({ host, port: ack.port });
+    const machine = this.table.withProcess(ack);
+    if (!machine || !offered.channels.isPublic) return;
+    const { connectingAtMs, channels } = offered;
+    const nowMs = this.#scope.clock.now();
+    const sinceMs = connectingAtMs.getOrInsert(machine.id, nowMs);
+    // Half of the time, because the pieces will then wait for a connection from this side too.
+    if (nowMs - sinceMs < stalledMsAmong(connectingAtMs.size) / 2) return;
+    connectingAtMs.set(machine.id, nowMs);
+    channels.dial({ host: machine.host, port: ack.port });
   }
 
   #admit(peer: PeerEndpoint): void {
@@ -371,7 +385,7 @@ export class ContentOffers {
   }
 
   /** @returns false if the machine must not get the content */
-  #heard(
+  #receive(
     offered: Offered,
     report: Report,
     host: string,
@@ -379,21 +393,21 @@ export class ContentOffers {
     reply: (offer: Offer) => void,
   ): boolean {
     if (Buffer.compare(report.run, offered.run) !== 0) return false;
-    // With a key, no user is asked. The machine only waits for the answer to its challenge.
-    const isChallenge = report.state === 'asked' && this.#options.key !== null;
-    const state = isChallenge ? 'downloading' : report.state;
     const now = this.#scope.clock.now();
     const unfinishedBefore = offered.recipients.unfinished;
     const { judge = (same) => same } = offered.content;
-    const machine = this.table.get(this.table.idOf(report) ?? '');
-    const id = offered.recipients.heard(judge({ ...report, state }, machine), host, code);
+    const machine = this.table.withProcess(report);
+    const id = offered.recipients.heard(judge(report, machine), host, code);
     if (id === undefined) return false;
     const { unfinished } = offered.recipients;
     if (unfinished > unfinishedBefore) offered.content.expect?.(unfinished);
-    if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs], machine), echo: report.challenge });
     if (report.question) this.#scope.spawn(() => this.#answer(offered, report, machine, reply));
-    const { stalledAtMs, content, carrier } = offered;
-    if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
+    const { connectingAtMs, stalledAtMs, content, channels } = offered;
+    connectingAtMs.delete(id);
+    if (!channels.isPublic) return true;
+    // The download may begin long after the invitation, when its user has decided.
+    if (report.state !== 'done' && report.state !== 'declined') this.#admit({ host, port: report.port });
+    if (report.state !== 'downloading' || report.bytesPerSecond > 0) stalledAtMs.delete(id);
     else if (!stalledAtMs.has(id)) stalledAtMs.set(id, now);
     else if (now - stalledAtMs.get(id)! >= stalledMsAmong(unfinished)) {
       stalledAtMs.delete(id);
@@ -408,20 +422,22 @@ export class ContentOffers {
     reply({ ...this.#offerOf(offered, [report.calledAs], machine), answer });
   }
 
-  #datagramOf(offered: Offered, to: readonly string[], machine: KnownMachine): Offer {
-    const offer = this.#offerOf(offered, to, machine);
-    const { carrier } = offered;
-    if (!carrier) return offer;
-    // Others can read an invitation, so it has only what a machine needs to connect.
-    const { kind, port, from, run, isResumed } = offer;
-    const blank = { infoHash: carrier.id, name: '', size: 0, mode: 'plain' } as const;
-    return { kind, port, from, run, isResumed, to, ...blank, isInvitation: true };
+  #invitationTo({ channels: { id, isPublic }, run }: Offered, to: readonly string[]): Invitation {
+    const { discovery, port } = this.#options;
+    return { kind: 'invitation', id, run, port, from: discovery.network.name, to, isPublic };
+  }
+
+  /** It names the target by which the machine has answered, and the others that include the same machine. */
+  #offerFor(offered: Offered, caller: Caller): Offer {
+    const machine = this.table.withProcess(caller);
+    const others = machine ? offered.recipients.targetsOf(machine).map(sentAs) : [];
+    const [to] = inDatagrams([...new Set([caller.calledAs, ...others])]);
+    return this.#offerOf(offered, to, machine);
   }
 
   #offerOf({ content, run }: Offered, to: readonly string[], machine?: KnownMachine): Offer {
     const { infoHash, name, size, files, isResumed, complete = (same) => same } = content;
     const from = this.#options.discovery.network.name;
-    const { port } = this.#options;
     const offer: Offer = {
       kind: 'offer',
       infoHash,
@@ -430,7 +446,6 @@ export class ContentOffers {
       files,
       mode: 'plain',
       to,
-      port,
       from,
       run,
       ...(isResumed && { isResumed }),

@@ -3,11 +3,14 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { describe, type TestContext, test } from 'node:test';
 import { generateMemberKey, type MemberKey } from '../../cluster/transport/member-key.ts';
+import { encodeVersion, signVersion } from '../../peer/base/versions/version.ts';
+import type { PeerContent } from '../../peer/content/peer-content.ts';
+import { type SigningKey, signingKey } from '../../runtime/ed25519.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Room } from '../items/testing/room.ts';
-import { ContentOffers, type OfferedContent } from './content-offers.ts';
+import { ChannelSender } from './channel/channel-sender.ts';
 import { Confirmations } from './channel/confirmations.ts';
-import { PrivateSender } from './channel/channel-sender.ts';
+import { ContentOffers, type OfferedContent } from './content-offers.ts';
 import type { Recipient } from './recipient-row.ts';
 import { Recipients } from './recipients.ts';
 import { acceptNext } from './testing/offer-steps.ts';
@@ -27,9 +30,10 @@ async function liar(t: TestContext, key: MemberKey | null) {
     writeFileSync(room.path(name), randomBytes(1_000));
     return room.path(name);
   };
-  const offer = (said: OfferedContent, carrier?: PrivateSender) => {
+  const offer = (said: OfferedContent, content: Partial<PeerContent> = {}, signer?: SigningKey) => {
     const recipients = new Recipients(['teacher'], sender.peer.scope);
-    offers.offer(said, recipients, carrier);
+    const options = { peer: sender.peer, key, content, to: ['teacher'], confirmations, signerFor: () => signer };
+    offers.offer(said, recipients, new ChannelSender(options));
     // Until its code is confirmed, a machine has not seen the offer.
     const answers = () => recipients.rows.filter(({ reason }) => !reason?.includes('not confirmed its code'));
     return (state: Recipient['state']) => waitFor(state, () => answers().find((each) => each.state === state));
@@ -37,7 +41,6 @@ async function liar(t: TestContext, key: MemberKey | null) {
   return { room, sender, teacher, write, offer };
 }
 
-const termsFor = () => ({ mode: 'plain' });
 const confirmations = new Confirmations(() => true);
 
 describe('What the user has accepted is what arrives', { concurrency: true }, () => {
@@ -49,10 +52,7 @@ describe('What the user has accepted is what arrives', { concurrency: true }, ()
       const sentBy = verb === 'send' ? 'sender' : undefined;
       const { content } = await sender.peer.paths.share(write('setup.run'), { sentBy });
       const accepted = async (name: string, size: number) => {
-        const carrier = sentBy
-          ? new PrivateSender({ peer: sender.peer, key: null, content, to: ['teacher'], termsFor, confirmations })
-          : undefined;
-        const reported = offer({ infoHash: content.infoHash, name, size }, carrier);
+        const reported = offer({ infoHash: content.infoHash, name, size }, content);
         const { id } = await waitFor('the offer', () =>
           teacher.service.offers.find((each) => each.name === name && each.size === size),
         );
@@ -108,12 +108,9 @@ describe('An offer of a private content is answered like one of an unknown conte
       const { content } = await sender.peer.paths.share(write('decoy'), { sentBy: 'sender' });
       for (const isSent of [false, true]) {
         const answers = [randomBytes(20), ...secrets.map(({ infoHash }) => infoHash)].map(async (infoHash) => {
-          const carrier = isSent
-            ? new PrivateSender({ peer: sender.peer, key, content, to: ['teacher'], termsFor, confirmations })
-            : undefined;
           const { bytesDone, reason } = await offer(
             { infoHash, name: 'x', size: 1 },
-            carrier,
+            isSent ? content : {},
           )(key ? 'downloading' : 'asked');
           assert.deepEqual([bytesDone, reason], [0, undefined]);
         });
@@ -128,4 +125,35 @@ describe('An offer of a private content is answered like one of an unknown conte
       );
     });
   }
+});
+
+describe('Only the publisher can ask for an update of a public content', { concurrency: true }, () => {
+  const publisher = signingKey(Buffer.alloc(32, 1));
+  const other = signingKey(Buffer.alloc(32, 2));
+  const run = randomBytes(8);
+  const updateOf = ({ infoHash, name, version }: PeerContent): OfferedContent => {
+    const signed = encodeVersion(signVersion(publisher, version));
+    const complete = (offer) => ({ ...offer, run, mode: 'update', version: signed });
+    return { infoHash, name, size: 1_000, complete };
+  };
+
+  for (const [who, signer] of Object.entries({ nobody: undefined, 'another key': other })) {
+    test(`not if ${who} has signed the channel`, async (t) => {
+      const { sender, teacher, write, offer } = await liar(t, null);
+      const { content } = await sender.peer.paths.share(write('notes'));
+      offer(updateOf(content), content, signer);
+      await assert.rejects(acceptNext(teacher), { code: 'NOT_AS_OFFERED' });
+    });
+  }
+
+  test("a stranger's offer does not borrow the signature of a later channel of the same run", async (t) => {
+    const { sender, teacher, write, offer } = await liar(t, null);
+    const { content } = await sender.peer.paths.share(write('notes'));
+    const update = updateOf(content);
+    offer(update, content);
+    const { sha1, id } = await waitFor('the update', () => teacher.service.offers[0]);
+    offer({ ...update, complete: (plain) => ({ ...update.complete(plain), mode: 'plain' }) }, content, publisher);
+    await waitFor('the plain offer', () => teacher.service.offers.some(({ isUpdate }) => !isUpdate));
+    await assert.rejects(teacher.service.acceptOffer(sha1, undefined, id), { code: 'NOT_AS_OFFERED' });
+  });
 });

@@ -15,10 +15,10 @@ const NONCE_BYTES = 8;
 const TAG_BYTES = 8;
 const MAX_TAGS = 16;
 const PROOF_BYTES = 65;
-/** An answer must fit into the datagram of an offer. */
+/** An answer must fit into the message of an offer. */
 const MAX_PROOFS = 4;
 export const QUESTION_BYTES = NONCE_BYTES + MAX_TAGS * TAG_BYTES;
-/** The same keys sign versions, updates and channels. */
+/** The same keys sign versions and channels. */
 const CONTEXT = Buffer.from('swarmkeeper replaces\0');
 
 export interface ProvenKey {

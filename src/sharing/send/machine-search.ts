@@ -1,5 +1,5 @@
 // A sender's sockets. The search calls machines in all possible ways, writes their answers into the table of machines,
-// and knows when all have answered. It also carries the offers and their reports.
+// and knows when all have answered. It also carries the invitations.
 
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
@@ -10,9 +10,9 @@ import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { MAX_MACHINES } from '../machines/machine-ids.ts';
 import type { MachineDiscovery, Seeking } from '../machines/meetings/meeting.ts';
+import { type Ack, type Hello, type Invitation, TOKEN_BYTES } from './machine-messages.ts';
 import { type KnownMachine, MachineTable, type MachineTableOptions } from './machine-table.ts';
 import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
-import { type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import { circleOf, SeenMachines } from './seen-machines.ts';
 import { answersTo, isAddress, isAll, pinOf, sentAs } from './targets.ts';
 
@@ -45,7 +45,7 @@ export interface MachineSearchOptions extends Pick<MachineTableOptions, 'tracker
 }
 
 export interface SearchEvents {
-  report(report: Report, host: string, reply: (offer: Offer) => void): void;
+  acknowledged(ack: Ack, host: string): void;
   /** A machine that reads this peer's offers can be reached in a new way. */
   found(machine: KnownMachine): void;
 }
@@ -209,8 +209,8 @@ export class MachineSearch {
     for (const seeking of this.#seekings) seeking.rest();
   }
 
-  send(offer: Offer, mailbox: PeerEndpoint): void {
-    this.#mailbox?.send(this.#seal.seal(offer), mailbox);
+  invite(invitation: Invitation, mailbox: PeerEndpoint): void {
+    this.#mailbox?.send(this.#seal.seal(invitation), mailbox);
   }
 
   /** Rounds are counted, because the answers of a time in which this process stood still are not read yet. */
@@ -259,10 +259,10 @@ export class MachineSearch {
     if (message?.kind === 'knock') this.#heardOf(from, true);
     else if (message?.kind === 'hello') {
       this.#greeted(message, from, opened !== undefined && message.hasKey === (this.#options.key !== null));
-    } else if (opened?.kind === 'report') {
+    } else if (opened?.kind === 'ack') {
       // Another peer has taken the mailbox, or the machine was silent for too long. Its reports count after a hello.
-      if (!this.table.get(this.table.idOf(opened) ?? '')) this.#meet(from);
-      this.#events.report(opened, from.host, (offer) => socket.send(this.#seal.seal(offer), from));
+      if (!this.table.withProcess(opened)) this.#meet(from);
+      this.#events.acknowledged(opened, from.host);
     }
   }
 

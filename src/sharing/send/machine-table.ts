@@ -9,9 +9,9 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import { absentIdOf } from '../machines/absent-id.ts';
-import { absentOf, isAt, type Likeness, MachineIds, pairUp } from '../machines/machine-ids.ts';
+import { absentOf, type Likeness, MachineIds, pairUp } from '../machines/machine-ids.ts';
+import type { Hello, Identity } from './machine-messages.ts';
 import { cardAt, cardsOf } from './network-cards.ts';
-import type { Hello, Report } from './offer-messages.ts';
 import type { SeenMachine, SeenMachines } from './seen-machines.ts';
 import { answersTo, isAddress, isSameAddress, type Pin, pinOf, sentAs, spellingOf } from './targets.ts';
 
@@ -141,15 +141,13 @@ export class MachineTable {
     return this.#accepting.rows.get(id)?.machine;
   }
 
-  /** Returns the present machine that accepts other peers there. */
-  withPeerAt({ host, port }: PeerEndpoint): KnownMachine | undefined {
-    const alike = this.present.filter(({ contact }) => contact!.hello.port === port);
-    const hasAddress = (each: KnownMachine) => isAt({ ...each, addresses: each.contact!.hello.addresses }, host);
-    return alike.find((each) => each.host === host) ?? alike.find(hasAddress);
+  /** Returns the present machine that has this process. */
+  withProcess(identity: Identity): KnownMachine | undefined {
+    return this.get(this.idOf(identity) ?? '');
   }
 
   /** Returns the id of a process that has spoken before. */
-  idOf({ machine, instance }: Pick<Report, 'machine' | 'instance'>): string | undefined {
+  idOf({ machine, instance }: Identity): string | undefined {
     return this.#accepting.ids.find(machine, instance);
   }
 
@@ -182,7 +180,7 @@ export class MachineTable {
     const isSameProcess = (machine?: KnownMachine) =>
       isDeepStrictEqual(machine?.contact?.hello.instance, hello.instance);
     // A machine with a key sends each hello both sealed and plain.
-    if (!accepts && isSameProcess(this.get(this.idOf(hello) ?? ''))) return undefined;
+    if (!accepts && isSameProcess(this.withProcess(hello))) return undefined;
     const { ids, rows } = accepts ? this.#accepting : this.#refusing;
     const id = ids.of(hello.machine, hello.instance, mailbox.host, hello.addresses);
     if (id === undefined) return undefined;
@@ -211,7 +209,7 @@ export class MachineTable {
   }
 
   /** Takes a report as a sign of life. @returns undefined unless a hello has made its machine present */
-  reported({ machine, instance }: Report, host: string): KnownMachine | undefined {
+  reported({ machine, instance }: Identity, host: string): KnownMachine | undefined {
     const { ids, rows } = this.#accepting;
     const row = rows.get(ids.of(machine, instance, host) ?? '');
     if (row) row.presentUntilMs = Math.max(row.presentUntilMs, this.#options.clock.now() + SILENT_MS);

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { withoutZone } from '../../net/address.ts';
 import type { Interfaces } from '../../peer/discovery/network/network.ts';
-import { CARD_BYTES, type Hello } from './offer-messages.ts';
+import { CARD_BYTES, type Hello } from './machine-messages.ts';
 import { isSameAddress } from './targets.ts';
 
 /** That of a tunnel or of the loopback interface. */

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { DatagramSeal } from '../../cluster/transport/datagram-seal.ts';
 import { deriveKey, type MemberKey } from '../../cluster/transport/member-key.ts';
-import { decodeMessage, encodeMessage, type Message, TOKEN_BYTES } from './offer-messages.ts';
+import { decodeMessage, encodeMessage, type Message, TOKEN_BYTES } from './machine-messages.ts';
 
 /** The UDP port at which a machine can be called by its address alone. */
 export const MACHINE_PORT = 7070;

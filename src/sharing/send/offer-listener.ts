@@ -1,5 +1,5 @@
-// The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their offers
-// on.
+// The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their
+// invitations on.
 
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
@@ -13,19 +13,20 @@ import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { PROTOCOL } from '../base/protocol.ts';
 import type { Knock, MachineDiscovery } from '../machines/meetings/meeting.ts';
-import { ownCards } from './network-cards.ts';
-import { identityOf, keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import {
+  type Ack,
   type Call,
+  type Claim,
   type ForeignOffer,
   type Hello,
+  type Identity,
+  type Invitation,
   MAX_CARDS,
-  type Offer,
   type Refusal,
-  type Report,
   TOKEN_BYTES,
-} from './offer-messages.ts';
-import type { ReportedProgress } from './received-content.ts';
+} from './machine-messages.ts';
+import { ownCards } from './network-cards.ts';
+import { identityOf, keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import type { Named } from './targets.ts';
 
 /**
@@ -40,8 +41,6 @@ const IN_TOUCH_MS = 8_000;
 const REPLY_GAP_MS = 50;
 /** For this long after a hello, the same seeker's calls to the group are repeats for other machines. */
 const GREETED_MS = 900;
-/** Only the route of a public offer puts a real one in its place. */
-const NO_CHALLENGE = new Uint8Array(TOKEN_BYTES);
 const NO_REPLY = { kind: 'none', atMs: Number.NEGATIVE_INFINITY } as const;
 
 /** The machine that receives offers. Its name and its folder make its identity. */
@@ -60,13 +59,12 @@ export interface OfferListenerOptions {
   readonly named?: (() => Named) | undefined;
   /** This peer's port for other peers. */
   readonly port: number;
-  readonly onOffer: (offer: Offer | ForeignOffer, from: PeerEndpoint) => void;
+  readonly onInvitation: (invitation: Invitation | ForeignOffer, from: PeerEndpoint) => void;
   readonly onCall?: (run: Uint8Array, host: string) => void;
 }
 
 export class OfferListener {
-  /** See `Report`. */
-  readonly #identity: Pick<Hello, 'machine' | 'instance'>;
+  readonly #identity: Identity;
   /** The other fields of a hello that never change. */
   readonly #about: Omit<Hello, 'kind' | 'run' | 'addresses' | 'machine' | 'instance' | 'name' | 'labels'>;
   readonly #options: OfferListenerOptions;
@@ -132,14 +130,12 @@ export class OfferListener {
   }
 
   /** @param names the targets of the offer that include this machine */
-  reportOf({ infoHash, run }: Offer | ForeignOffer, names: readonly string[], progress: ReportedProgress): Report {
-    const [calledAs, ...alsoCalled] = names;
-    const about = { ...this.#identity, name: this.named.name, port: this.#options.port, calledAs, alsoCalled };
-    return { kind: 'report', infoHash, run, challenge: NO_CHALLENGE, ...about, ...progress };
+  claim([calledAs, ...alsoCalled]: readonly string[]): Claim {
+    return { ...this.#identity, name: this.named.name, port: this.#options.port, calledAs, alsoCalled };
   }
 
-  send(report: Report | Refusal, to: PeerEndpoint): void {
-    this.#mailbox?.send(this.#seal.seal(report), to);
+  send(reply: Ack | Refusal, to: PeerEndpoint): void {
+    this.#mailbox?.send(this.#seal.seal(reply), to);
   }
 
   /** The mailbox listens on all addresses, but the internet may use it only through this peer's tracker. */
@@ -153,15 +149,21 @@ export class OfferListener {
     const opened = this.#seal.open(datagram);
     // Anybody may ask who is there.
     const message = opened ?? (this.#options.key === null ? undefined : this.#plain.open(datagram));
-    if (message?.kind !== 'call' && message?.kind !== 'offer' && message?.kind !== 'foreignOffer') return;
-    if (this.#isFromHere(message.port, from.host)) return;
-    if (message.kind === 'call') this.#called(message, from, isDirect);
-    else if (opened && this.#isForHere(message, isDirect)) this.#options.onOffer(message, from);
+    switch (message?.kind) {
+      case 'call':
+        if (!this.#isFromHere(message.port, from.host)) this.#called(message, from, isDirect);
+        return;
+      case 'invitation':
+      case 'foreignOffer':
+      case 'foreignInvitation':
+        if (opened && this.#isForHere(message, from, isDirect)) this.#options.onInvitation(message, from);
+    }
   }
 
-  #isForHere(offer: Offer | ForeignOffer, isDirect: boolean): boolean {
-    if (offer.kind === 'foreignOffer') return true;
-    return isDirect && (!offer.instance || Buffer.compare(offer.instance, this.#identity.instance) === 0);
+  #isForHere(message: Invitation | ForeignOffer, from: PeerEndpoint, isDirect: boolean): boolean {
+    if (this.#isFromHere(message.port, from.host)) return false;
+    if (message.kind !== 'invitation') return true;
+    return isDirect && (!message.instance || Buffer.compare(message.instance, this.#identity.instance) === 0);
   }
 
   #called(call: Call, seeker: PeerEndpoint, isDirect: boolean): void {

@@ -1,30 +1,19 @@
+// The offer and the report. They travel only in a channel (`channel/README.md`).
+
 import { encode } from '../../bittorrent/bencode.ts';
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
-import { SENDER_BYTES } from '../../net/discovery/mdns-notice.ts';
 import { VERSION_BYTES } from '../../peer/base/versions/version.ts';
 import type { OfferedAs } from '../../peer/content/offered-as.ts';
-import { PROTOCOL } from '../base/protocol.ts';
 import type { Answer } from '../entries/entry-record.ts';
 import { HAND_OUT_ID_BYTES } from '../versions/signing/hand-outs.ts';
 import { DELIVERY_MODES } from './delivery-mode.ts';
 import { QUESTION_BYTES } from './key-question.ts';
+import { CLAIM, cardList, MAX_ADDRESSES_BYTES, TOKEN_BYTES } from './machine-messages.ts';
 import * as field from './message-fields.ts';
 import { lacksField } from './reported-lacks.ts';
 
-export const ALL_MACHINES = 'all';
-/** Length of `run`, `challenge`, `echo`, `machine` and `instance`, in bytes. */
-export const TOKEN_BYTES = 8;
-/** Longest `to` of one message, in bytes; more targets need several messages. Other lists are cut to it. */
-export const MAX_TARGETS_BYTES = 400;
-/** Calls, knocks and hellos keep this number in every protocol, so that any two machines can name each other. */
-export const FIRST_PROTOCOL = 1;
-const MAX_VERSION_BYTES = 32;
 const KEY_BYTES = 32;
-const SIGNATURE_BYTES = 64;
 const MAX_CODE_BYTES = 32;
-const MAX_ADDRESSES_BYTES = 250;
-export const CARD_BYTES = 4;
-export const MAX_CARDS = 16;
 
 /**
  * `asked`: the user of that machine has not decided yet, and may be looking at the list of files.
@@ -32,27 +21,15 @@ export const MAX_CARDS = 16;
  */
 export type ReportState = (typeof STATES)[number];
 const STATES = ['asked', 'declined', 'downloading', 'paused', 'done'] as const;
-const STATE = field.oneOf(STATES, 's');
 
-/** The port for other peers of the machine that sends the message. By it, a peer also recognizes its own messages. */
-const port = field.integer('p', 0, 65_535);
-/**
- * New each time that the user sends. Machines then check the content again, and their answers repeat it against
- * replays.
- */
+/** New each time that the user sends. Machines then check the content again. */
 const run = field.bytes(TOKEN_BYTES, 'r');
-/** Identifies the peer on a machine, also after a restart. Cloned machines have the same. */
-const machine = field.bytes(TOKEN_BYTES, 'm');
-/** Identifies the process of that peer. */
-const instance = field.bytes(TOKEN_BYTES, 'i');
-const infoHash = field.bytes(INFO_HASH_BYTES, 'h');
 
 const MESSAGES = {
-  /** A machine that has a content offers it to one whose hello has named the same protocol. */
+  /** Asks a machine to download a content. It is repeated every second, and each one asks for a report. */
   offer: {
-    infoHash,
+    infoHash: field.bytes(INFO_HASH_BYTES, 'h'),
     run,
-    port,
     name: field.text('n'),
     /** Bytes. */
     size: field.integer('l'),
@@ -64,21 +41,10 @@ const MESSAGES = {
     mode: field.oneOf(DELIVERY_MODES, 'm'),
     /** From `encodeVersion`. With `follow`, it is the latest one. Missing if nobody has signed the content. */
     version: field.optional(field.bytes(VERSION_BYTES, 'u')),
-    /** Only for a public content. See `update-proof.ts`. */
-    updateProof: field.optional(field.bytes(SIGNATURE_BYTES, 's')),
-    /**
-     * It only asks the machine to connect, for a private content. `infoHash` is random then, and there is no name, size
-     * or mode.
-     */
-    isInvitation: field.flag('iv'),
-    /** Repeats the `challenge` of a report, which proves that this offer is not a replay. */
-    echo: field.optional(field.bytes(TOKEN_BYTES, 'e')),
     /** True if the sender has restarted, and may have missed the reports about an update. */
     isResumed: field.flag('c'),
     /** The number of files in a folder. It is only shown. */
     files: field.optional(field.integer('d')),
-    /** The process that it is for, if any target is an address. Another one may have that address by now. */
-    instance: field.optional(instance),
     /** Set if it may replace the delivery of another folder. Of two such offers of one name, the higher is the later. */
     sequence: field.optional(field.integer('q')),
     /** In the reply to a report with a `question`. See `key-question.ts`. */
@@ -98,17 +64,9 @@ const MESSAGES = {
   },
   /** A machine tells the sender of an offer how far it is. */
   report: {
-    infoHash,
     run,
-    machine,
-    instance,
-    port,
-    challenge: field.bytes(TOKEN_BYTES, 'c'),
-    name: field.text('n'),
-    /** The entry of `to` that includes this machine, and further ones. */
-    calledAs: field.text('t'),
-    alsoCalled: field.shortList('a', MAX_TARGETS_BYTES),
-    state: STATE,
+    ...CLAIM,
+    state: field.oneOf(STATES, 's'),
     /** Downloaded and verified. */
     bytesDone: field.integer('d'),
     bytesPerSecond: field.integer('b'),
@@ -140,102 +98,27 @@ const MESSAGES = {
     /** With `done`: what its copy lacks. */
     lacks: field.optional(lacksField('lk')),
   },
-  /** Asks a machine who it is. */
-  call: {
-    run,
-    port,
-    /** True if it is only for machines that have not sent this seeker a hello lately. */
-    isForNewcomers: field.flag('w'),
-  },
-  /** Asks for a call, and opens the sender's firewall for it. */
-  knock: {},
-  /** The answer to a call. A hello of any protocol must be readable, so no field after `version` may be required. */
-  hello: {
-    run,
-    machine,
-    instance,
-    name: field.text('n'),
-    labels: field.shortList('g', MAX_TARGETS_BYTES),
-    addresses: field.shortList('a', MAX_ADDRESSES_BYTES),
-    /** Of its program, such as `1.2.0`. */
-    version: field.text('u', MAX_VERSION_BYTES),
-    /** Missing means FIRST_PROTOCOL. */
-    protocol: field.optional(field.integer('pr')),
-    hasKey: field.flag('k'),
-    /** See `keyMarkOf`. */
-    keyMark: field.optional(field.bytes(TOKEN_BYTES, 'q')),
-    /** Its ID in the roster of its network. */
-    member: field.optional(field.bytes(SENDER_BYTES, 'o')),
-    port: field.optional(port),
-    /** For each of `addresses`, CARD_BYTES of a hash of its MAC address; no bytes if it has none. Unused cards follow. */
-    cards: field.optional(cardList('c')),
-    /** When its process began, Unix time in seconds. It orders the logins of one machine. */
-    startedAt: field.optional(field.integer('s')),
-  },
-  /**
-   * An offer in the first protocol, whose senders do not look at the protocol of a hello. Only what `refusal` needs is
-   * read.
-   */
-  foreignOffer: { infoHash, run, port, from: field.text('f'), to: field.list(field.text('t')) },
-  /** The reply to it, which its sender reads as a report. Unlike `report`, its fields can never change. */
-  refusal: {
-    infoHash,
-    run,
-    machine,
-    instance,
-    port,
-    challenge: field.bytes(TOKEN_BYTES, 'c'),
-    name: field.text('n'),
-    calledAs: field.text('t'),
-    alsoCalled: field.shortList('a', MAX_TARGETS_BYTES),
-    state: STATE,
-    bytesDone: field.integer('d'),
-    bytesPerSecond: field.integer('b'),
-    reason: field.optional(field.text('w')),
-  },
 };
 
-/** The keys `v` and `y` of each kind. */
-const HEADS: readonly (readonly [kind: Message['kind'], protocol: number, letter: string])[] = [
-  ['offer', PROTOCOL, 'o'],
-  ['report', PROTOCOL, 'r'],
-  ['call', FIRST_PROTOCOL, 'c'],
-  ['knock', FIRST_PROTOCOL, 'k'],
-  ['hello', FIRST_PROTOCOL, 'h'],
-  ['foreignOffer', FIRST_PROTOCOL, 'o'],
-  ['foreignOffer', FIRST_PROTOCOL, 'f'],
-  ['foreignOffer', FIRST_PROTOCOL, 'i'],
-  ['refusal', FIRST_PROTOCOL, 'r'],
-];
-
 export type Offer = field.MessageOf<typeof MESSAGES, 'offer'>;
-export interface ForeignOffer extends field.MessageOf<typeof MESSAGES, 'foreignOffer'> {
-  /** See `Offer`. It has the letter `i`. */
-  readonly isInvitation?: true | undefined;
-}
-export type Refusal = field.MessageOf<typeof MESSAGES, 'refusal'>;
 export interface Report extends field.MessageOf<typeof MESSAGES, 'report'> {
   /** The path that has `replacedKey`. It does not travel: the sender adds it. */
   readonly replacedSource?: string | undefined;
 }
-export type Call = field.MessageOf<typeof MESSAGES, 'call'>;
-export type Hello = field.MessageOf<typeof MESSAGES, 'hello'>;
-export type Message = ForeignOffer | field.MessageOf<typeof MESSAGES, Exclude<keyof typeof MESSAGES, 'foreignOffer'>>;
 
-/** Encodes a message as a bencoded dictionary. */
-export function encodeMessage(message: Message): Uint8Array {
-  const [kind, v, y] = HEADS.find(([each]) => each === message.kind)!;
-  return encode({ v, y, ...field.writeFields(MESSAGES[kind], { ...message }) });
+/** Encodes a message as a bencoded dictionary. The channel tells its kind. */
+export function encodeOfferMessage(message: Offer | Report): Uint8Array {
+  return encode(field.writeFields(MESSAGES[message.kind], { ...message }));
 }
 
-/** Returns undefined if the bytes are no message that `HEADS` has. Texts and lists are cut to their limits. */
-export function decodeMessage(bytes: Uint8Array): Message | undefined {
+/** Returns undefined if the bytes are no such message. Texts and lists are cut to their limits. */
+export function decodeOfferMessage<Kind extends keyof typeof MESSAGES>(
+  kind: Kind,
+  bytes: Uint8Array,
+): field.MessageOf<typeof MESSAGES, Kind> | undefined {
   const dictionary = field.dictionaryOf(bytes);
-  if (!dictionary) return undefined;
-  const y = field.text().read(dictionary.get('y'));
-  const [kind] = HEADS.find(([, protocol, letter]) => protocol === dictionary.get('v') && letter === y) ?? [];
-  const values = kind && field.readFields(MESSAGES[kind], dictionary);
-  return values && ({ kind, ...values, ...(y === 'i' && { isInvitation: true }) } as Message);
+  const values = dictionary && field.readFields(MESSAGES[kind], dictionary);
+  return values && ({ kind, ...values } as field.MessageOf<typeof MESSAGES, Kind>);
 }
 
 /** Returns undefined unless the offer is a hand-in. */
@@ -254,8 +137,4 @@ export function answerFields({ handOut, machine, isUnchanged }: Answer): Partial
 export function offeredAs({ name, size }: Offer): OfferedAs {
   // The character that did not fit has at most four bytes.
   return { name, size, isCut: Buffer.byteLength(name) > field.MAX_TEXT_BYTES - 4 };
-}
-
-function cardList(key: string): field.Field<readonly Uint8Array[]> {
-  return field.list(field.bytes(undefined, key), (cards) => cards.slice(0, MAX_CARDS));
 }

@@ -4,7 +4,7 @@
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { Entry } from '../entries/entry.ts';
 import type { Receipt } from '../entries/entry-record.ts';
-import type { Arrival } from './offer-route.ts';
+import type { Arrival } from './content-access.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 /** The same bytes may answer several hand-outs of one path. */

@@ -1,5 +1,5 @@
 // One run of an offer on the receiving machine. It alone knows whether the offer is accepted, and what to report.
-// Its route talks to the sender, and `destination.ts` finds its entry. Reports are only ever about that entry.
+// Its channel talks to the sender, and `destination.ts` finds its entry. Reports are only ever about that entry.
 
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
@@ -9,6 +9,8 @@ import type { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { type AskAboutKeys, receive, recognize, type StartedArrival } from './arrival.ts';
+import type { OfferChannel } from './channel/offer-channel.ts';
+import type { Arrival } from './content-access.ts';
 import { type DeliveryMode, shownMode } from './delivery-mode.ts';
 import { conflictOf, destinationOf, isCorrection, isSenders } from './destination.ts';
 import {
@@ -24,7 +26,6 @@ import { KeyInquiry } from './key-inquiry.ts';
 import { HandingInError, OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
 import { answerOf, type Offer, type Report } from './offer-messages.ts';
-import type { Arrival, OfferRoute } from './offer-route.ts';
 import {
   checkAgain,
   editsOf,
@@ -111,7 +112,6 @@ export interface Reception extends ReceivingOptions {
 }
 
 type State =
-  /** With a key, it stays so until the sender has answered the challenge. */
   | { readonly name: 'new' }
   /** A stranger offers a content that the peer has. Its files decide whether the user is asked. */
   | { readonly name: 'checking' }
@@ -141,7 +141,7 @@ export class ReceivedOffer {
   /** It changes only with the versions of an offer to follow. */
   offer: Offer;
   /** A broken channel is replaced by the next one. */
-  route: OfferRoute;
+  channel: OfferChannel;
   heardAtMs = Number.NEGATIVE_INFINITY;
   readonly #reception: Reception;
   readonly #scope: Scope;
@@ -149,8 +149,8 @@ export class ReceivedOffer {
   readonly #names = new Set<string>();
   readonly #inquiry: KeyInquiry;
   #state: State = { name: 'new' };
-  /** The route on which it was accepted. Without a key, another one may lead to another sender. */
-  #acceptedRoute: OfferRoute | undefined;
+  /** The channel on which it was accepted. Without a key, another one may lead to another sender. */
+  #acceptedChannel: OfferChannel | undefined;
   /** The download folder, if the user has chosen one. */
   #chosen: string | undefined;
   /** True if an update was under way in this run. What an earlier run has replaced is no news. */
@@ -159,7 +159,7 @@ export class ReceivedOffer {
   /** The content whose changes are reported. */
   #watched: { readonly content: PeerContent; readonly end: () => void } | undefined;
 
-  constructor(offer: Offer, route: OfferRoute, reception: Reception) {
+  constructor(offer: Offer, channel: OfferChannel, reception: Reception) {
     this.#reception = reception;
     this.#scope = reception.scope.child();
     this.#scope.defer(() => this.#watch(undefined));
@@ -167,7 +167,7 @@ export class ReceivedOffer {
     this.id = this.#scope.random.bytes(ID_BYTES).toString('hex');
     this.sha1 = formatInfoHash(offer.infoHash);
     this.offer = offer;
-    this.route = route;
+    this.channel = channel;
   }
 
   get mode(): DeliveryMode {
@@ -182,12 +182,14 @@ export class ReceivedOffer {
 
   get waitsForUser(): boolean {
     if (this.#state.name !== 'asking') return false;
-    return !this.#isExpired && !this.route.isOver && this.#fetchedByUser === undefined;
+    // A public content may still come from other machines.
+    const isGone = this.#isExpired || (this.channel.isPrivate && this.channel.isOver);
+    return !isGone && this.#fetchedByUser === undefined;
   }
 
   get shown(): UndecidedOffer {
     const { id, sha1 } = this;
-    const { host, isPrivate, code } = this.route;
+    const { host, isPrivate, code } = this.channel;
     const { name, size, files, from } = this.offer;
     const details = { ...(files !== undefined && { files }), isCorrection: this.#isCorrection };
     const answer = answerOf(this.offer);
@@ -196,17 +198,17 @@ export class ReceivedOffer {
   }
 
   /** Takes the offer, and each repetition of it. @param names its targets that include this machine */
-  heard(offer: Offer, names: readonly string[], route: OfferRoute): void {
+  heard(offer: Offer, names: readonly string[], channel: OfferChannel): void {
     if (offer.answer) {
       this.#inquiry.heard(offer.answer);
       return;
     }
     if (isLater(offer, this.offer)) this.offer = offer;
     for (const name of names) if (this.#names.size < MAX_NAMES) this.#names.add(name);
-    // The end of the last route may have caused the failure.
-    const mayWorkNow = route !== this.route || TEMPORARY_FAILURES.has(this.#accepted?.code);
+    // A private content needs its channel, so the end of the last one may have caused the failure.
+    const mayWorkNow = (channel.isPrivate && channel !== this.channel) || TEMPORARY_FAILURES.has(this.#accepted?.code);
     if (mayWorkNow && this.#accepted?.failure !== undefined) this.#enter({ name: 'new' });
-    this.route = route;
+    this.channel = channel;
     const retry = this.#accepted?.retry;
     if (retry?.isDue()) this.acceptUnattended(retry.chosen);
     this.#consider();
@@ -220,7 +222,7 @@ export class ReceivedOffer {
    */
   async accept(chosen?: string): Promise<PeerContent> {
     const starting = this.#enter({ name: 'starting' });
-    this.#acceptedRoute = this.route;
+    this.#acceptedChannel = this.channel;
     this.#chosen = chosen;
     const started = await this.#start(chosen).catch((error: Error) => {
       const retry = error instanceof HandingInError ? { isDue: error.isOver, chosen } : undefined;
@@ -279,21 +281,21 @@ export class ReceivedOffer {
     const { peer } = this.#reception;
     if (this.mode === 'follow') return followedBy(peer, keyOf(this.offer)!);
     const content = peer.contents.get(this.sha1);
-    return content && this.route.maySee(content) ? content : undefined;
+    return content && this.channel.access.maySee(content) ? content : undefined;
   }
 
   /** A public content that the user has added in another way while being asked, for example to look at its files. */
   get #fetchedByUser(): PeerContent | undefined {
     const asksToGet = this.#state.name === 'asking' && this.#state.question === 'get';
-    return asksToGet && !this.route.isPrivate ? this.#listed : undefined;
+    return asksToGet && !this.channel.isPrivate ? this.#listed : undefined;
   }
 
   /** True if accepting would reveal a private content, or announce one that is offered privately. */
   get #isHidden(): boolean {
     const sha1 = firstSha1(this.offer);
     const content = this.#reception.peer.contents.get(sha1);
-    if (content) return content.isPrivate && !this.route.maySee(content);
-    return !this.route.isPrivate && this.#reception.isOfferedPrivately(sha1);
+    if (content) return content.isPrivate && !this.channel.access.maySee(content);
+    return !this.channel.isPrivate && this.#reception.isOfferedPrivately(sha1);
   }
 
   get #isCorrection(): boolean {
@@ -310,7 +312,7 @@ export class ReceivedOffer {
   /** Returns undefined if accepting it would fail. */
   #arrivalIfValid(chosen: string | undefined): Arrival | undefined {
     try {
-      return this.route.arrivalOf(this.offer, chosen);
+      return this.channel.access.arrivalOf(this.offer, chosen);
     } catch (error) {
       if (codeOf(error) === 'NOT_AS_OFFERED') return undefined;
       throw error;
@@ -331,7 +333,7 @@ export class ReceivedOffer {
   #enter(state: State): State {
     this.#state = state;
     const { name, ...details } = state;
-    this.#scope.logger.debug(details, `the offer of ${this.sha1} from ${this.route.host} is ${name}`);
+    this.#scope.logger.debug(details, `the offer of ${this.sha1} from ${this.channel.host} is ${name}`);
     if (this.waitsForUser) this.#reception.onOffer?.(this.shown);
     return state;
   }
@@ -359,7 +361,7 @@ export class ReceivedOffer {
       const earlier = this.#reception.key === null ? this.#acceptedTry() : undefined;
       if (earlier) this.acceptUnattended(earlier.#chosen);
       else if (this.#reception.key === null) this.#considerStranger();
-      else if (this.route.isProven) this.acceptUnattended();
+      else this.acceptUnattended();
     } else if (isNews && this.waitsForUser) this.#reception.onOffer?.(this.shown);
   }
 
@@ -386,9 +388,9 @@ export class ReceivedOffer {
 
   /** A content that is intact in its entry, or on its way there, needs no question. */
   async #checkForStranger(): Promise<State> {
-    const { route } = this;
+    const { channel } = this;
     const asking: State = { name: 'asking', question: 'complete' };
-    const recognized = await recognize(this.#reception.peer, route.arrivalOf(this.offer)).catch((error) => {
+    const recognized = await recognize(this.#reception.peer, channel.access.arrivalOf(this.offer)).catch((error) => {
       // The user can still accept it into the folder that has it.
       if (codeOf(error) !== 'ELSEWHERE') throw error;
     });
@@ -403,15 +405,15 @@ export class ReceivedOffer {
       changes,
     );
     const needsSender = content.state !== 'seeding';
-    if (checked === 'needs consent' || (needsSender && !route.maySupply(content))) return asking;
+    if (checked === 'needs consent' || (needsSender && !channel.access.maySupply(content))) return asking;
     return { name: 'accepted', entryId, ...checked };
   }
 
   async #start(chosen: string | undefined): Promise<StartedArrival | 'hidden'> {
     const { peer, arrivals } = this.#reception;
-    const { offer, route } = this;
-    const arrival = route.arrivalOf(offer, chosen);
-    if (offer.mode !== 'follow' && !route.isPrivate)
+    const { offer, channel } = this;
+    const arrival = channel.access.arrivalOf(offer, chosen);
+    if (offer.mode !== 'follow' && !channel.isPrivate)
       await yieldToFollower(peer, offer, arrival.options.folder, this.#scope);
     if (this.#isHidden) {
       // It gets the same refusals as an unknown content.
@@ -419,7 +421,9 @@ export class ReceivedOffer {
       return 'hidden';
     }
     const ask: AskAboutKeys = (...question) => this.#inquiry.ask(...question);
-    return await route.withAccess(arrival, (admitted) => arrivals.run(offer.name, () => receive(peer, admitted, ask)));
+    return await channel.access.withAccess(arrival, (admitted) =>
+      arrivals.run(offer.name, () => receive(peer, admitted, ask)),
+    );
   }
 
   /** A refused version leaves the list before the sender hears of it. It has written nothing to the user's path. */
@@ -453,7 +457,7 @@ export class ReceivedOffer {
     this.#hasUpdated ||= listed !== undefined && peer.paths.updateOf(listed)?.state === 'updating';
     const content = listed && this.#isInEntry(listed) ? listed : undefined;
     const progress = this.#progress(content);
-    const about = listener.reportOf(this.offer, [...this.#names], progress);
+    const about: Report = { kind: 'report', run: this.offer.run, ...listener.claim([...this.#names]), ...progress };
     const taken = this.#accepted?.code === 'NAME_TAKEN' && { isBeside: true };
     const replacedKey = this.#accepted?.replacedKey;
     const keys = {
@@ -461,8 +465,8 @@ export class ReceivedOffer {
       replacedKey: replacedKey ? Buffer.from(replacedKey, 'hex') : undefined,
     };
     const report = { ...about, ...keys, ...taken, ...(content && this.#outcome(content, progress)) };
-    const isSenderAccepted = key !== null || this.route === this.#acceptedRoute;
-    this.route.report(report, content && { content, isSenderAccepted });
+    const isSenderAccepted = key !== null || this.channel === this.#acceptedChannel;
+    this.channel.report(report, content && { content, isSenderAccepted });
   }
 
   #outcome(content: PeerContent, { state, reason }: ReportedProgress): Partial<Report> {
@@ -493,6 +497,7 @@ export class ReceivedOffer {
     const state = this.#state;
     switch (state.name) {
       case 'new':
+        return { ...NOTHING, state: this.#reception.key === null ? 'asked' : 'downloading' };
       case 'asking':
         return { ...NOTHING, state: 'asked' };
       case 'checking':

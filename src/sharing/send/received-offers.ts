@@ -1,4 +1,4 @@
-// The offers that this machine has heard. Each datagram and each channel leads to the `ReceivedOffer` of its run, and
+// The offers that this machine has received. Each channel leads to the `ReceivedOffer` of its run, and
 // so does each decision of the user.
 
 import { join } from 'node:path';
@@ -7,16 +7,15 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { DatagramRoute, type DatagramRouteOptions } from './datagram-route.ts';
+import { ChannelReceiver, type ChannelReceiverOptions, type IncomingCode } from './channel/channel-receiver.ts';
+import type { OfferChannel, OfferChannelOptions } from './channel/offer-channel.ts';
 import type { DeliveryMode } from './delivery-mode.ts';
 import { keyOf } from './followed-offer.ts';
+import type { ForeignOffer, Invitation } from './machine-messages.ts';
 import { OfferError } from './offer-error.ts';
 import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
-import type { ForeignOffer, Offer } from './offer-messages.ts';
-import type { OfferRoute } from './offer-route.ts';
+import type { Offer } from './offer-messages.ts';
 import { ForeignOffers } from './other-protocol.ts';
-import { type IncomingCode, PrivateReceiver, type PrivateReceiverOptions } from './channel/channel-receiver.ts';
-import { NOTHING } from './received-content.ts';
 import {
   EXPIRED_MS,
   ReceivedOffer,
@@ -46,20 +45,20 @@ export type { IncomingCode, UndecidedOffer };
 
 export interface ReceivedOffersOptions
   extends ReceivingOptions,
-    Pick<DatagramRouteOptions, 'downloads' | 'exclusively'>,
-    Pick<PrivateReceiverOptions, 'onCode'>,
+    Pick<OfferChannelOptions, 'downloads' | 'exclusively'>,
+    Pick<ChannelReceiverOptions, 'onCode'>,
     Pick<OfferListenerOptions, 'machine' | 'named'> {}
 
 /**
- * Receives the offers of other machines. Offers sealed with the key are accepted immediately, others wait for the user.
+ * Receives the offers of other machines. Offers of senders with the key are accepted immediately, others wait for the user.
  * Every offer is answered with a report. More follow when the user decides, and when the download is complete or stops.
  */
 export class ReceivedOffers {
   readonly #options: ReceivedOffersOptions;
   readonly #scope: Scope;
-  readonly #reception: Reception & DatagramRouteOptions;
+  readonly #reception: Reception;
   readonly #listener: OfferListener;
-  readonly #invitations: PrivateReceiver;
+  readonly #invitations: ChannelReceiver;
   readonly #foreign: ForeignOffers;
   readonly #offers = new Map<string, ReceivedOffer>();
   readonly #addresses = new SenderAddresses(MAX_OFFERS);
@@ -85,20 +84,20 @@ export class ReceivedOffers {
       scope,
       discovery: peer.machineDiscovery,
       port: peer.port,
-      onOffer: (...offer) => this.#receive(...offer),
+      onInvitation: (...invitation) => this.#invited(...invitation),
       onCall: (...call) => this.#addresses.heard(...call),
     });
-    this.#foreign = new ForeignOffers(this.#listener, scope);
+    this.#foreign = new ForeignOffers(scope);
     const isOfferedPrivately = (sha1: string) =>
-      this.#offers.values().some((each) => each.sha1 === sha1 && each.route.isPrivate && !each.route.isOver);
+      this.#offers.values().some((each) => each.sha1 === sha1 && each.channel.isPrivate && !each.channel.isOver);
     const offersOf = (sha1: string) => [...this.#offers.values()].filter((each) => each.sha1 === sha1);
     const lookUps = { isOfferedPrivately, offersOf };
     this.#reception = { ...options, scope, listener: this.#listener, arrivals: new KeyedQueue(), ...lookUps };
-    this.#invitations = new PrivateReceiver({
+    this.#invitations = new ChannelReceiver({
       ...options,
       scope,
       identity: this.#listener.identity,
-      hear: (...offer) => this.#hear(...offer),
+      onChannelOffer: (...offer) => this.#offered(...offer),
     });
   }
 
@@ -126,7 +125,7 @@ export class ReceivedOffers {
     const [first, ...others] = this.#meant(sha1, id);
     if (first === undefined) return undefined;
     // A public offer has no code, so only its id shows that the user has seen what it does.
-    if (NOT_IN_BULK[first.mode] && !first.route.isPrivate && id === undefined) {
+    if (NOT_IN_BULK[first.mode] && !first.channel.isPrivate && id === undefined) {
       const message = `${NOT_IN_BULK[first.mode]}; accept it with \`swarmkeeper accept\`, or give its id`;
       throw new OfferError('AMBIGUOUS_OFFER', message);
     }
@@ -156,48 +155,27 @@ export class ReceivedOffers {
     const recent = [...this.#offers.values()].filter(
       ({ decision, heardAtMs }) => decision !== 'declined' && this.#scope.clock.now() - heardAtMs < NAMESAKE_MS,
     );
-    const sender = ({ offer, route }: ReceivedOffer) => ({
+    const sender = ({ offer, channel }: ReceivedOffer) => ({
       from: offer.from,
-      host: this.#addresses.of(route.host),
+      host: this.#addresses.of(channel.host),
     });
     return join(folder, folderAmong(sender(received), recent.map(sender)));
   }
 
-  /** Takes the offer of a private content, which came through an encrypted connection. */
-  #hear(offer: Offer, route: OfferRoute): void {
+  #invited(invitation: Invitation | ForeignOffer, from: PeerEndpoint): void {
+    const names = this.#namesIn(invitation);
+    if (names.length === 0 || this.#invitations.hasChannel(invitation)) return;
+    const claim = this.#listener.claim(names);
+    const refusal = invitation.kind === 'invitation' ? undefined : this.#foreign.refuse(invitation, from.host, claim);
+    this.#listener.send(refusal ?? { kind: 'ack', id: invitation.id, ...claim }, from);
+    // The sender of a foreign invitation reads the refusal only in a channel.
+    if (invitation.kind !== 'foreignOffer') this.#invitations.follow({ ...invitation, claim, refusal }, from.host);
+  }
+
+  #offered(offer: Offer, channel: OfferChannel): void {
     const names = this.#namesIn(offer);
-    if (names.length === 0 || offer.mode === 'follow') return;
-    this.#find(offer, `private ${route.code}`, () => route)?.heard(offer, names, route);
-  }
-
-  #receive(offer: Offer | ForeignOffer, from: PeerEndpoint): void {
-    const names = this.#namesIn(offer);
-    if (names.length === 0) return;
-    if (offer.kind === 'foreignOffer') this.#refuse(offer, from, names);
-    else if (offer.isInvitation) this.#invited(offer, from, names);
-    else this.#offered(offer, from, names);
-  }
-
-  /** The sender of an invitation takes reports only from a channel. */
-  #refuse(offer: ForeignOffer, from: PeerEndpoint, names: readonly string[]): void {
-    const refusal = this.#foreign.refuse(offer, from.host, names);
-    this.#listener.send(refusal, from);
-    if (offer.isInvitation) this.#invitations.invited(offer, from.host, names[0], refusal);
-  }
-
-  #offered(offer: Offer, from: PeerEndpoint, names: readonly string[]): void {
-    const sender = { host: from.host, port: offer.port };
-    const received = this.#find(offer, `public ${keyOf(offer)}`, () => new DatagramRoute(sender, this.#reception));
-    if (!(received?.route instanceof DatagramRoute)) return;
-    received.route.heard(offer, from);
-    received.heard(offer, names, received.route);
-  }
-
-  #invited(invitation: Offer, from: PeerEndpoint, names: readonly string[]): void {
-    if (this.#invitations.hasChannel(invitation)) return;
-    const report = this.#listener.reportOf(invitation, names, { ...NOTHING, state: 'asked' });
-    this.#listener.send(report, from);
-    this.#invitations.invited(invitation, from.host, names[0], report);
+    if (names.length === 0 || (offer.mode === 'follow' && channel.isPrivate)) return;
+    this.#find(offer, channel)?.heard(offer, names, channel);
   }
 
   /** Returns the targets that include this machine. A sender names an address only to the machine that has it. */
@@ -205,14 +183,15 @@ export class ReceivedOffers {
     return to.filter((target) => answersTo(this.#listener.named, target) || isAddress(target));
   }
 
-  /** @param variant tells offers of one run apart @returns undefined if there is no room for a new one */
-  #find(offer: Offer, variant: string, firstRoute: () => OfferRoute): ReceivedOffer | undefined {
-    const sha1 = formatInfoHash(offer.infoHash);
-    const key = `${sha1} ${Buffer.from(offer.run).toString('hex')} ${variant}`;
+  /** @returns undefined if there is no room for a new one */
+  #find(offer: Offer, channel: OfferChannel): ReceivedOffer | undefined {
+    // Others know the run too. With the signer in the key, no stranger's offer can borrow the signature of a later channel.
+    const sender = [channel.isPrivate, channel.code, channel.signer, keyOf(offer)];
+    const key = [formatInfoHash(offer.infoHash), Buffer.from(offer.run).toString('hex'), ...sender].join();
     let received = this.#offers.get(key);
     if (received === undefined) {
       if (!makeRoom(this.#offers, this.#scope.clock.now(), (gone) => gone.forget())) return undefined;
-      received = new ReceivedOffer(offer, firstRoute(), this.#reception);
+      received = new ReceivedOffer(offer, channel, this.#reception);
       this.#offers.set(key, received);
     }
     return received;
@@ -255,12 +234,12 @@ export function makeRoom<Heard extends Pick<ReceivedOffer, 'decision' | 'heardAt
 }
 
 function looksSame(one: ReceivedOffer, other: ReceivedOffer): boolean {
-  const looks = ({ sha1, mode, offer, route }: ReceivedOffer) => [
+  const looks = ({ sha1, mode, offer, channel }: ReceivedOffer) => [
     sha1,
     mode,
     offer.name,
     offer.size,
-    route.code,
+    channel.code,
     keyOf(offer),
   ];
   return looks(one).every((value, i) => value === looks(other)[i]);

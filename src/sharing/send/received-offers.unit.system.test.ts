@@ -12,6 +12,7 @@ import { inProcessScope } from '../../peer/store/testing/in-process-machine.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Peer } from '../items/peer.ts';
+import { ChannelSender } from './channel/channel-sender.ts';
 import { OfferSeal, offerGroup } from './offer-datagrams.ts';
 import type { Offer } from './offer-messages.ts';
 import { checkAgain } from './received-content.ts';
@@ -41,19 +42,16 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   t.after(() => offers.close());
 
   writeFileSync(join(folder, 'big.iso'), randomBytes(SIZE));
-  const { infoHash, sha1 } = (await sender.paths.share(join(folder, 'big.iso'))).content;
-  const about = { infoHash, name: 'big.iso', size: SIZE, port: sender.port, from: 'teacher', to: ['all'] };
-  const offer: Offer = { kind: 'offer', mode: 'plain', ...about, run: randomBytes(8) };
-  const seal = new OfferSeal(key);
+  const { content } = await sender.paths.share(join(folder, 'big.iso'));
+  const { infoHash, sha1 } = content;
+  const about = { run: randomBytes(8), from: 'teacher', to: ['all'] };
+  const offer: Offer = { kind: 'offer', mode: 'plain', infoHash, name: 'big.iso', size: SIZE, ...about };
   const states: string[] = [];
+  const channels = new ChannelSender({ peer: sender, key, content, to: about.to });
+  channels.listen({ isOwed: () => true, offerFor: () => offer, receive: ({ state }) => states.push(state) > 0 });
+  const invitation = { kind: 'invitation', id: channels.id, port: sender.port, isPublic: true, ...about } as const;
   const socket = createSocket('udp4');
   t.after(() => socket.close());
-  socket.on('message', (datagram, { port, address }) => {
-    const report = seal.open(datagram);
-    if (report?.kind !== 'report') return;
-    states.push(report.state);
-    if (report.state === 'asked') socket.send(seal.seal({ ...offer, echo: report.challenge }), port, address);
-  });
   socket.bind(0, HOST);
   await once(socket, 'listening');
   socket.setMulticastInterface(HOST);
@@ -70,7 +68,10 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
     sha1,
     peers,
     states,
-    send: () => socket.send(seal.seal(offer), mailbox.port, mailbox.address),
+    send() {
+      socket.send(new OfferSeal(key).seal(invitation), mailbox.port, mailbox.address);
+      channels.repeat();
+    },
   };
 }
 
@@ -78,7 +79,7 @@ test('a machine reports that it has the content without being asked again', asyn
   const { states, send } = await offerFile(t, generateMemberKey());
   send();
   await waitFor('the report that it is complete', () => states.includes('done'));
-  assert.equal(states[0], 'asked');
+  assert.equal(states[0], 'downloading');
 });
 
 test('a user who looks at the files of an offer has not decided yet', async (t) => {

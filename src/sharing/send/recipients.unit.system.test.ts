@@ -6,7 +6,7 @@ import { testScope } from '../../runtime/testing/test-scope.ts';
 import { PROTOCOL } from '../base/protocol.ts';
 import { MAX_MACHINES } from '../machines/machine-ids.ts';
 import { MachineTable, SILENT_MS } from './machine-table.ts';
-import { decodeMessage, encodeMessage } from './offer-messages.ts';
+import { decodeOfferMessage, encodeOfferMessage } from './offer-messages.ts';
 import { Recipients } from './recipients.ts';
 import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';
 
@@ -57,10 +57,10 @@ function deliveryTo(t, targets, { remembered = [], hasLongList = false, ...optio
     report(name, host, told = {}) {
       if (!table.get(table.idOf(claim(name, host))))
         hello(name, host, { labels: to.filter((each) => each.startsWith('lab')).slice(0, 1) });
-      const about = { kind: 'report', infoHash: new Uint8Array(20), challenge: token(host), port: 1, calledAs: to[0] };
+      const about = { kind: 'report', port: 1, calledAs: to[0] };
       const progress = { alsoCalled: [], state: 'downloading', bytesDone: 0, bytesPerSecond: 0 };
       const report = { ...about, ...claim(name, host), ...progress, ...told };
-      return recipients.heard(decodeMessage(encodeMessage(report)), host);
+      return recipients.heard(decodeOfferMessage('report', encodeOfferMessage(report)), host);
     },
     pass(ms) {
       clock.tick(ms);

@@ -1,21 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MAX_DATAGRAM_BYTES } from '../../cluster/transport/datagram-seal.ts';
-import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { lacksInWords, lacksOf } from '../../peer/base/lacks.ts';
-import { OfferSeal } from './offer-datagrams.ts';
+import { ChannelParser, encodeChannelMessage } from './channel/channel-messages.ts';
+import { decodeOfferMessage, encodeOfferMessage } from './offer-messages.ts';
 import { lacksField } from './reported-lacks.ts';
 
 const token = new Uint8Array(8);
 const REPORT = {
   kind: 'report',
-  infoHash: new Uint8Array(20),
   run: token,
   machine: token,
   instance: token,
   port: 65_535,
   alsoCalled: [],
-  challenge: token,
   name: 'n'.repeat(63),
   calledAs: 'n'.repeat(63),
   state: 'done',
@@ -25,13 +22,12 @@ const REPORT = {
 };
 
 function reported(lacks) {
-  const key = generateMemberKey();
-  const datagram = new OfferSeal(key).seal({ ...REPORT, lacks });
-  assert.ok(datagram.length <= MAX_DATAGRAM_BYTES, `${datagram.length} bytes`);
-  return new OfferSeal(key).open(datagram).lacks;
+  const sent = encodeChannelMessage({ kind: 'report', bytes: encodeOfferMessage({ ...REPORT, lacks }) });
+  const [{ bytes }] = new ChannelParser().push(sent);
+  return decodeOfferMessage('report', bytes).lacks;
 }
 
-test('a report of any number of links and folders fits into a datagram, with exact counts', () => {
+test('a report of any number of links and folders fits into a message, with exact counts', () => {
   for (const length of [1, 56, 116, 4_000]) {
     const paths = Array(20).fill('p'.repeat(length));
     const kinds = ['link', 'folder', 'mode', 'link', 'time'];

@@ -3,7 +3,7 @@
 import { type Lack, MAX_LACK_PATHS, missingAmong } from '../../peer/base/lacks.ts';
 import * as field from './message-fields.ts';
 
-/** With these limits for each kind, a report still fits into a datagram. The counts stay exact. */
+/** With these limits for each kind, a report still fits into a message of the channel. The counts stay exact. */
 const MAX_REASON_BYTES = 100;
 const MAX_PATHS_BYTES = 120;
 

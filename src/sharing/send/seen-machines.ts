@@ -11,8 +11,8 @@ import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import type { Environment } from '../../runtime/scope.ts';
 import { absentOf, type Likeness } from '../machines/machine-ids.ts';
+import { TOKEN_BYTES } from './machine-messages.ts';
 import { MAX_TEXT_BYTES } from './message-fields.ts';
-import { TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, hasSameLabels, isSameAddress, type Named, sentAs } from './targets.ts';
 
 /** Beyond this, the machines without a label that were seen longest ago are dropped. One with a label never is. */

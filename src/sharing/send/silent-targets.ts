@@ -3,9 +3,9 @@
 import { areSiblings } from '../../runtime/text/did-you-mean.ts';
 import { localMoment } from '../../runtime/text/local-time.ts';
 import { nearestName } from '../../runtime/text/nearest-name.ts';
+import { ALL_MACHINES } from './machine-messages.ts';
 import type { MachineSearch } from './machine-search.ts';
 import type { KnownMachine } from './machine-table.ts';
-import { ALL_MACHINES } from './offer-messages.ts';
 import { answersTo, isAddress, isAll, isSameAddress, pinOf, sentAs } from './targets.ts';
 
 /** By then, the machines that run have answered. */

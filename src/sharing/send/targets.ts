@@ -5,7 +5,7 @@
 
 import { familyOf, formatIp, parseIp, withoutZone } from '../../net/address.ts';
 import type { Likeness } from '../machines/machine-ids.ts';
-import { ALL_MACHINES } from './offer-messages.ts';
+import { ALL_MACHINES } from './machine-messages.ts';
 
 export interface Named {
   readonly name: string;

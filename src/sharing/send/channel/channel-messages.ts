@@ -3,6 +3,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { formatIp, parseIp, withoutZone } from '../../../net/address.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
+import { IDENTITY } from '../machine-messages.ts';
 import * as field from '../message-fields.ts';
 
 /** The length of a commitment, a nonce, a proof and a pass. */
@@ -25,10 +26,11 @@ const ENDPOINT: field.Field<PeerEndpoint> = {
 /** What sender and recipient tell each other inside TLS. README.md has their order. */
 const MESSAGES = {
   hello: {
+    ...IDENTITY,
     /** The entry of the invitation's `to` that includes this machine. */
     calledAs: field.text(),
     port: field.integer('port', 1, 65_535),
-    /** Only without a key: the same in all channels of this peer's process, and its signature from `signChannel`. */
+    /** Only if a code is compared: the same in all channels of this peer's process, and its signature from `signChannel`. */
     publicKey: field.optional(field.bytes()),
     signature: field.optional(field.bytes()),
   },
@@ -40,8 +42,8 @@ const MESSAGES = {
   confirmed: {},
   /** What a sender says about itself and its run, before the first offer. */
   terms: {
-    /** That the sender has the run's pass. A recipient that has it too recognizes the run. */
-    proof: NONCE,
+    /** For a private content: that the sender has the run's pass. A recipient that has it too recognizes the run. */
+    proof: field.optional(NONCE),
     /** From `signChannel`; missing if the sender only passes the content on. */
     signature: field.optional(field.bytes()),
   },
@@ -50,7 +52,7 @@ const MESSAGES = {
   proof: { bytes: NONCE },
   secret: { bytes: NONCE },
   pass: { bytes: NONCE },
-  /** An `Offer` and a `Report` as in a datagram. */
+  /** From `encodeOfferMessage`. */
   offer: { bytes: field.bytes() },
   report: { bytes: field.bytes() },
   accept: {},

@@ -1,14 +1,15 @@
-import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { TlsLink } from '../../../peer/base/encryption/tls-link.ts';
 import { PeerTransportError } from '../../../peer/base/transport/peer-transport.ts';
 import { Allowance } from '../../../peer/discovery/local/allowance.ts';
 import { type SigningKey, signingKey } from '../../../runtime/ed25519.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { encodeMessage, type Offer, type Refusal, type Report } from '../offer-messages.ts';
+import { type Claim, encodeMessage, type Invitation, type Refusal } from '../machine-messages.ts';
+import { encodeOfferMessage, type Offer, type Report } from '../offer-messages.ts';
 import { Channel, channelKey } from './channel.ts';
-import { ChannelRoute, type ChannelRouteOptions } from './private-access.ts';
+import { OfferChannel, type OfferChannelOptions } from './offer-channel.ts';
 import { signChannel } from './proofs.ts';
 import { PAIRINGS, pairAsRecipient } from './short-code.ts';
 
@@ -19,7 +20,12 @@ const SILENCE_MS = 10_000;
 
 const SECRET_BYTES = 32;
 
-type Invitation = Pick<Offer, 'infoHash' | 'port' | 'from'>;
+/** An invitation that includes this machine. */
+interface Invited extends Pick<Invitation, 'id' | 'run' | 'port' | 'from' | 'isPublic'> {
+  readonly claim: Claim;
+  /** The reply to every offer, if the sender has another protocol. */
+  readonly refusal?: Refusal | undefined;
+}
 
 /** A machine whose user is asked to confirm a code. Nothing else is known until then. */
 export interface IncomingCode {
@@ -29,7 +35,10 @@ export interface IncomingCode {
   readonly code: string;
 }
 
-export interface PrivateReceiverOptions extends ChannelRouteOptions {
+export interface ChannelReceiverOptions extends OfferChannelOptions {
+  /** Outlasts the channels. */
+  readonly scope: Scope;
+  readonly onChannelOffer: (offer: Offer, channel: OfferChannel) => void;
   /** Called when a code appears in `codes`. */
   readonly onCode?: ((incoming: IncomingCode) => void) | undefined;
 }
@@ -38,8 +47,8 @@ export interface PrivateReceiverOptions extends ChannelRouteOptions {
  * Follows the invitations that name this machine: opens a channel to each sender, and passes on the offers that arrive
  * there.
  */
-export class PrivateReceiver {
-  readonly #options: PrivateReceiverOptions;
+export class ChannelReceiver {
+  readonly #options: ChannelReceiverOptions;
   readonly #followed = new SilentConnections<Scope>(
     { total: MAX_FOLLOWED, perSource: MAX_FOLLOWED },
     (scope) => void scope.close(),
@@ -48,14 +57,14 @@ export class PrivateReceiver {
    * An invitation may come from several addresses. Each is tried, by invitation and address, and the first that answers
    * stays.
    */
-  readonly #tried = new Set<string>();
+  readonly #attempts = new Map<string, Scope>();
   readonly #answered = new Set<string>();
   readonly #pairings: Allowance;
   readonly #codes = new Set<IncomingCode>();
   /** Lets a sender recognize this peer once its user has confirmed a code. Made for the first channel without a key. */
   #signer: SigningKey | undefined;
 
-  constructor(options: PrivateReceiverOptions) {
+  constructor(options: ChannelReceiverOptions) {
     this.#options = options;
     this.#pairings = new Allowance(PAIRINGS, options.scope.clock);
   }
@@ -65,57 +74,84 @@ export class PrivateReceiver {
     return [...this.#codes];
   }
 
-  hasChannel(invitation: Offer): boolean {
-    return this.#answered.has(formatInfoHash(invitation.infoHash));
+  hasChannel({ id }: Pick<Invitation, 'id'>): boolean {
+    return this.#answered.has(hex(id));
   }
 
-  /** @param reply a report is repeated until the code is confirmed. A refusal is the reply to every offer */
-  invited(invitation: Invitation, host: string, calledAs: string, reply: Report | Refusal): void {
-    const id = formatInfoHash(invitation.infoHash);
-    const sender = { host, port: invitation.port };
-    const attempt = `${id} ${formatEndpoint(sender)}`;
-    if (this.#answered.has(id) || this.#tried.has(attempt) || sender.port === 0) return;
+  follow(invited: Invited, host: string): void {
+    if (this.hasChannel(invited)) return;
+    const id = hex(invited.id);
+    const sender = { host, port: invited.port };
+    if (sender.port !== 0) {
+      this.#attempt(`${id} ${formatEndpoint(sender)}`, host, (scope) => this.#connect(invited, sender, scope));
+    }
+    if (invited.isPublic) this.#attempt(id, host, (scope) => this.#awaitSender(invited, scope));
+  }
+
+  #attempt(name: string, host: string, work: (scope: Scope) => Promise<void>): void {
+    if (this.#attempts.has(name)) return;
     const scope = this.#options.scope.child();
     scope.spawn(async () => {
-      this.#tried.add(attempt);
+      this.#attempts.set(name, scope);
       this.#followed.enter(scope, host);
-      await this.#follow(invitation, sender, calledAs, reply, scope);
+      await work(scope);
       void scope.close();
     });
     scope.defer(() => {
-      this.#tried.delete(attempt);
+      this.#attempts.delete(name);
       this.#followed.leave(scope);
     });
   }
 
-  async #follow(
-    { infoHash, from }: Invitation,
-    sender: PeerEndpoint,
-    calledAs: string,
-    reply: Report | Refusal,
-    scope: Scope,
-  ): Promise<void> {
+  async #connect(invited: Invited, sender: PeerEndpoint, scope: Scope): Promise<void> {
     const { peer, key } = this.#options;
     const { signal } = scope;
     peer.discovery.neighbours?.admit(sender);
-    const link = await peer.manager.pskTls.connect(sender, channelKey(key, infoHash), { signal }).catch((error) => {
+    const link = await peer.manager.pskTls.connect(sender, channelKey(key, invited.id), { signal }).catch((error) => {
       // The next invitation causes another attempt.
       if (!(error instanceof PeerTransportError)) throw error;
       scope.logger.debug(`cannot follow the invitation of ${formatEndpoint(sender)}: ${error.message}`);
     });
-    const id = formatInfoHash(infoHash);
-    if (!link || signal.aborted || this.#answered.has(id)) return link?.close();
+    if (!link || signal.aborted || this.hasChannel(invited)) return link?.close();
+    // The sender need not connect any more.
+    void this.#attempts.get(hex(invited.id))?.close();
+    await this.#converse(link, invited, sender, scope);
+  }
+
+  /** A sender behind a router or a NAT may be unreachable. It then connects from its side. */
+  async #awaitSender(invited: Invited, scope: Scope): Promise<void> {
+    const { peer, key } = this.#options;
+    const { promise, resolve } = Promise.withResolvers<TlsLink | undefined>();
+    const end = (link?: TlsLink) => {
+      stopListening();
+      resolve(link);
+    };
+    const stopListening = peer.manager.pskTls.listen(channelKey(key, invited.id), end);
+    scope.after(SILENCE_MS, () => end());
+    scope.signal.addEventListener('abort', () => end());
+    const link = await promise;
+    if (!link || scope.isClosed || this.hasChannel(invited)) return link?.close();
+    await this.#converse(link, invited, { host: link.remote.host, port: invited.port }, scope);
+  }
+
+  async #converse(link: TlsLink, invited: Invited, sender: PeerEndpoint, scope: Scope): Promise<void> {
+    const { run, from, claim, refusal, isPublic = false } = invited;
+    const id = hex(invited.id);
     this.#answered.add(id);
     scope.defer(() => this.#answered.delete(id));
     const channel = new Channel(link, SILENCE_MS, scope);
+    const needsCode = this.#options.key === null && !isPublic;
     await channel.talk(async () => {
-      if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
-      channel.send({ kind: 'hello', calledAs, port: peer.port, ...(key === null && this.#sign(channel)) });
-      const code = key === null ? await pairAsRecipient(channel) : undefined;
-      if (reply.kind !== 'report') return await refuseOffers(channel, reply);
-      if (code !== undefined) await this.#awaitConfirmation(channel, { name: from, host: channel.host, code }, reply);
-      const route = await ChannelRoute.open(channel, sender, code, this.#options);
-      await route.listen();
+      if (needsCode && !this.#pairings.take()) return channel.close('too many codes were tried');
+      channel.send({ kind: 'hello', ...claim, ...(needsCode && this.#sign(channel)) });
+      const code = needsCode ? await pairAsRecipient(channel) : undefined;
+      if (refusal) return await refuseOffers(channel, refusal);
+      if (code !== undefined) {
+        const report: Report = { kind: 'report', run, ...claim, state: 'asked', bytesDone: 0, bytesPerSecond: 0 };
+        await this.#awaitConfirmation(channel, { name: from, host: channel.host, code }, report);
+      }
+      const offers = await OfferChannel.open(channel, { sender, isPublic, code }, this.#options);
+      await offers.listen((offer) => this.#options.onChannelOffer(offer, offers));
     });
   }
 
@@ -126,14 +162,14 @@ export class PrivateReceiver {
 
   /** Shows the code while the sender's user is asked about it. @throws {ChannelError} if the channel ends first */
   async #awaitConfirmation(channel: Channel, incoming: IncomingCode, report: Report): Promise<void> {
-    let isNews = true;
+    let isFirst = true;
     try {
       for (let message = await channel.next(); message.kind !== 'confirmed'; message = await channel.next()) {
-        channel.send({ kind: 'report', bytes: encodeMessage(report) });
+        channel.send({ kind: 'report', bytes: encodeOfferMessage(report) });
         if (message.kind === 'unconfirmed' && message.isAsking) {
           this.#codes.add(incoming);
-          if (isNews) this.#options.onCode?.(incoming);
-          isNews = false;
+          if (isFirst) this.#options.onCode?.(incoming);
+          isFirst = false;
         } else this.#codes.delete(incoming);
       }
     } finally {
@@ -148,4 +184,8 @@ async function refuseOffers(channel: Channel, refusal: Refusal): Promise<never> 
     const { kind } = await channel.next();
     if (kind === 'offer') channel.send({ kind: 'report', bytes: encodeMessage(refusal) });
   }
+}
+
+function hex(id: Uint8Array): string {
+  return Buffer.from(id).toString('hex');
 }

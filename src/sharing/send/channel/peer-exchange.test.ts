@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { ENOUGH_NEIGHBOURS, FIRST_NEIGHBOURS } from '../../../peer/swarm/neighbours/neighbour-graph.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
-import { Introductions } from './peer-exchange.ts';
+import { PeerExchange } from './peer-exchange.ts';
 
 /** Thirty recipients, each with its index as its port. `told` has `isNewcomer` by the port of each neighbour. */
 function crowd(t: TestContext, isComplete: (index: number) => boolean, needsSwarm = () => true) {
-  const introductions = new Introductions(needsSwarm, testScope(t).scope.random.next);
+  const introductions = new PeerExchange(needsSwarm, testScope(t).scope.random.next);
   const all = Array.from({ length: 30 }, (_, port) => {
     const told = new Map<number, boolean>();
     const send = ({ peers, isNewcomer }) => {

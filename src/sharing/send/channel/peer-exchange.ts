@@ -15,7 +15,7 @@ export interface Joined {
  * Most recipients meet each other through their connections to the sender. Complete ones have no such connection, so
  * this introduces them, once the sender cannot serve everybody quickly.
  */
-export class Introductions {
+export class PeerExchange {
   readonly #needsSwarm: () => boolean;
   readonly #graph: NeighbourGraph<Joined>;
   readonly #introduced = new Set<Joined>();

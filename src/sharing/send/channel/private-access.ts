@@ -1,69 +1,45 @@
-// The route of a private offer: the recipient's end of one channel, which is about one content. It collects what the
-// sender proves, obtains the pass of this run, and lets that pass lead to the content.
+// How a recipient gets a private content. It collects what the sender proves in the channel, obtains the pass of this
+// run, and lets that pass lead to the content.
 
 import { timingSafeEqual } from 'node:crypto';
 import { join } from 'node:path';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { withoutZone } from '../../../net/address.ts';
 import type { TlsKey } from '../../../peer/base/encryption/psk-tls.ts';
 import type { Access } from '../../../peer/base/encryption/sent-keys.ts';
 import { mayTellOf } from '../../../peer/base/named-by-strangers.ts';
 import { parseVersion, type Version } from '../../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
-import type { Scope } from '../../../runtime/scope.ts';
+import type { Arrival, ContentAccess, SuppliedContent } from '../content-access.ts';
 import { cardAt } from '../network-cards.ts';
 import { OfferError } from '../offer-error.ts';
-import {
-  answerOf,
-  decodeMessage,
-  encodeMessage,
-  type Message,
-  type Offer,
-  offeredAs,
-  type Report,
-} from '../offer-messages.ts';
-import type { Arrival, OfferRoute, SuppliedContent } from '../offer-route.ts';
+import { answerOf, type Offer, offeredAs } from '../offer-messages.ts';
 import { folderOfSender } from '../sender-folder.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { pinnedTarget } from '../targets.ts';
 import type { Channel } from './channel.ts';
-import { ChannelError } from './channel-messages.ts';
-import { keyOfPass } from './proofs.ts';
-import { SenderTerms } from './sender-terms.ts';
+import type { ChannelMessage } from './channel-messages.ts';
+import { keyOfPass, type SenderTerms } from './proofs.ts';
 
-export interface ChannelRouteOptions {
-  /** Outlasts the channels. */
-  readonly scope: Scope;
+export interface PrivateAccessOptions {
   readonly peer: SendingPeer;
-  /** The key for sending. Without one, each channel has a short code. */
-  readonly key: MemberKey | null;
   /** The default download folder, an absolute path. */
   readonly downloads: string;
   /** `Receipt.machine`. */
   readonly identity: string;
-  /** Receives each offer that arrives in a channel. */
-  readonly hear: (offer: Offer, route: OfferRoute) => void;
 }
 
 interface Opening {
   readonly sender: PeerEndpoint;
-  readonly code: string | undefined;
   readonly proof: Uint8Array;
   readonly terms: SenderTerms;
 }
 
-export class ChannelRoute implements OfferRoute {
-  readonly isPrivate = true;
-  /** Nobody can replay a TLS connection. */
-  readonly isProven = true;
-  readonly code: string | undefined;
-  /** True once the channel has ended. */
-  isOver = false;
+export class PrivateAccess implements ContentAccess {
   readonly #channel: Channel;
   readonly #sender: PeerEndpoint;
-  readonly #options: ChannelRouteOptions;
+  readonly #options: PrivateAccessOptions;
   /** Resolves without it if the channel has ended. */
   readonly #secret = Promise.withResolvers<Uint8Array | 'ended'>();
   /** That the sender knows the secret of the content. */
@@ -77,45 +53,35 @@ export class ChannelRoute implements OfferRoute {
   #hasAsked = false;
   #hasJoined = false;
 
-  /** Reads what the sender proves before its first offer. @throws {ChannelError} */
-  static async open(
-    channel: Channel,
-    sender: PeerEndpoint,
-    code: string | undefined,
-    options: ChannelRouteOptions,
-  ): Promise<ChannelRoute> {
-    const { bytes: proof } = await channel.expect('proof');
-    const terms = new SenderTerms(await channel.expect('terms'), channel);
-    return new ChannelRoute(channel, { sender, code, proof, terms }, options);
-  }
-
-  private constructor(channel: Channel, { sender, code, proof, terms }: Opening, options: ChannelRouteOptions) {
+  constructor(channel: Channel, { sender, proof, terms }: Opening, options: PrivateAccessOptions) {
     this.#channel = channel;
     this.#sender = sender;
-    this.code = code;
     this.#proof = proof;
     this.#terms = terms;
     this.#options = options;
   }
 
-  get host(): string {
-    return this.#channel.host;
+  /** Takes a message of the channel that is no offer. */
+  receive(message: ChannelMessage): void {
+    if (message.kind === 'pass') this.#pass ??= message.bytes;
+    else if (message.kind === 'secret') this.#secret.resolve(message.bytes);
+    else if (message.kind === 'peers') this.#addRecipients(message.peers, message.isNewcomer === true);
   }
 
-  /** @throws {ChannelError} when the channel ends */
-  async listen(): Promise<never> {
-    try {
-      for (;;) {
-        const message = await this.#channel.next();
-        if (message.kind === 'offer') this.#offered(decodeMessage(message.bytes));
-        else if (message.kind === 'pass') this.#pass ??= message.bytes;
-        else if (message.kind === 'secret') this.#secret.resolve(message.bytes);
-        else if (message.kind === 'peers') this.#introduced(message.peers, message.isNewcomer === true);
-      }
-    } finally {
-      this.isOver = true;
-      this.#secret.resolve('ended');
-      this.#access?.opened.release();
+  /** Call this when the channel has ended. */
+  close(): void {
+    this.#secret.resolve('ended');
+    this.#access?.opened.release();
+  }
+
+  offered(offer: Offer): void {
+    const isFirst = this.#sha1 === undefined;
+    this.#sha1 ??= formatInfoHash(offer.infoHash);
+    this.#version ??= offer.version && parseVersion(offer.version);
+    const content = this.#content;
+    // A new run shuts out the recipients of the last one, even before this machine has its pass.
+    if (isFirst && content && this.#terms.hasSigned(content) && !this.#sharedKey(content)) {
+      this.#options.peer.manager.sentKeys.expire(content);
     }
   }
 
@@ -144,7 +110,7 @@ export class ChannelRoute implements OfferRoute {
       sequence: this.#terms.hasSigned({ version }) ? offer.sequence : undefined,
       continues: offer.continues?.map((each) => formatInfoHash(each)),
       receipt: {
-        host: this.host,
+        host: this.#channel.host,
         machine: this.#options.identity,
         handOut,
         keepsEdits: mode === 'keep-edits',
@@ -168,9 +134,20 @@ export class ChannelRoute implements OfferRoute {
     return started;
   }
 
-  report(report: Report, supplied: SuppliedContent | undefined): void {
-    this.#channel.send({ kind: 'report', bytes: encodeMessage(report) });
-    if (supplied) this.#join(supplied);
+  /** Connects to the sender while something is missing, and asks for the other recipients. */
+  supply(supplied: SuppliedContent): void {
+    const { content } = supplied;
+    if (!this.#enter(supplied)) return;
+    if (content.state !== 'seeding' && content.state !== 'paused') this.#meet(content, [this.#sender]);
+    if (this.#hasJoined) return;
+    this.#hasJoined = true;
+    const tell = () => this.#channel.send({ kind: 'joined' });
+    if (content.download) tell();
+    else {
+      // Recipients that knew each other earlier would keep asking each other for the torrent, with a TLS handshake each
+      // time.
+      this.#channel.scope.defer(content.on(({ type }) => type === 'metainfo' && tell()));
+    }
   }
 
   /** The version that the sender has named, if it is one of the offered content. */
@@ -187,7 +164,7 @@ export class ChannelRoute implements OfferRoute {
 
   #replyTo({ machine, addresses = [], cards }: Offer): string | undefined {
     if (!machine) return undefined;
-    const { host } = this;
+    const { host } = this.#channel;
     const card = cardAt({ addresses, cards }, host);
     return pinnedTarget({ host, machine: Buffer.from(machine).toString('hex'), card });
   }
@@ -205,21 +182,6 @@ export class ChannelRoute implements OfferRoute {
   /** Returns the sender's key for the content, if it leads there already. */
   #sharedKey(content: PeerContent): TlsKey | undefined {
     return this.#options.peer.manager.sentKeys.keysOf(content).find((key) => this.#terms.isKeyOfRun(key));
-  }
-
-  #offered(offer: Message | undefined): void {
-    if (offer?.kind !== 'offer' || offer.isInvitation) return;
-    const sha1 = formatInfoHash(offer.infoHash);
-    const isFirst = this.#sha1 === undefined;
-    this.#sha1 ??= sha1;
-    if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
-    this.#version ??= offer.version && parseVersion(offer.version);
-    const content = this.#content;
-    // A new run shuts out the recipients of the last one, even before this machine has its pass.
-    if (isFirst && content && this.#terms.hasSigned(content) && !this.#sharedKey(content)) {
-      this.#options.peer.manager.sentKeys.expire(content);
-    }
-    this.#options.hear(offer, this);
   }
 
   #askForPass(): void {
@@ -244,23 +206,7 @@ export class ChannelRoute implements OfferRoute {
     return true;
   }
 
-  /** Connects to the sender while something is missing, and asks for the other recipients. */
-  #join(supplied: SuppliedContent): void {
-    const { content } = supplied;
-    if (this.isOver || !this.#enter(supplied)) return;
-    if (content.state !== 'seeding' && content.state !== 'paused') this.#meet(content, [this.#sender]);
-    if (this.#hasJoined) return;
-    this.#hasJoined = true;
-    const tell = () => this.#channel.send({ kind: 'joined' });
-    if (content.download) tell();
-    else {
-      // Recipients that knew each other earlier would keep asking each other for the torrent, with a TLS handshake each
-      // time.
-      this.#channel.scope.defer(content.on(({ type }) => type === 'metainfo' && tell()));
-    }
-  }
-
-  #introduced(peers: readonly PeerEndpoint[], isNewcomer: boolean): void {
+  #addRecipients(peers: readonly PeerEndpoint[], isNewcomer: boolean): void {
     const { host } = this.#sender;
     // A link-local address is on the link of the sender.
     const zone = host.slice(withoutZone(host).length);

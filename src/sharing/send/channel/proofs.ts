@@ -3,8 +3,38 @@
 
 import { timingSafeEqual } from 'node:crypto';
 import { type TlsKey, tlsKey } from '../../../peer/base/encryption/psk-tls.ts';
+import type { Version } from '../../../peer/base/versions/version.ts';
 import { isSignedBy, type SigningKey } from '../../../runtime/ed25519.ts';
 import type { Channel } from './channel.ts';
+import type { Terms } from './channel-messages.ts';
+
+/** What a sender has proven at the start of a channel. */
+export class SenderTerms {
+  readonly #terms: Terms;
+  readonly #channel: Channel;
+  /** By key. Each report asks again. */
+  readonly #verdicts = new Map<string, boolean>();
+
+  constructor(terms: Terms, channel: Channel) {
+    this.#terms = terms;
+    this.#channel = channel;
+  }
+
+  /** Returns whether the sender has signed the channel with the key of a content's version, and so is its original sender. */
+  hasSigned({ version }: { readonly version?: Pick<Version, 'key'> | undefined }): boolean {
+    const { signature } = this.#terms;
+    if (!signature || !version) return false;
+    const verdict = this.#verdicts.get(version.key) ?? hasSignedChannel(signature, this.#channel, version.key);
+    this.#verdicts.set(version.key, verdict);
+    return verdict;
+  }
+
+  /** Recognizes the key for the pieces in this run, without the pass. */
+  isKeyOfRun(key: TlsKey): boolean {
+    const { proof } = this.#terms;
+    return proof !== undefined && timingSafeEqual(proof, proofOfKey(this.#channel, key));
+  }
+}
 
 /**
  * The key of one run of `send`. A sender chooses the pass, so the info-hash keeps it from taking the key of another
@@ -17,10 +47,6 @@ export function keyOfPass(pass: Uint8Array, infoHash: Uint8Array): TlsKey {
 /** Shows that the sender has a key. */
 export function proofOfKey(channel: Channel, { psk }: TlsKey): Buffer {
   return channel.proofOf(Buffer.concat([Buffer.from('sender'), psk]));
-}
-
-export function provesKey(proof: Uint8Array, channel: Channel, key: TlsKey): boolean {
-  return timingSafeEqual(proof, proofOfKey(channel, key));
 }
 
 /** Shows that this end has a signing key. For a sender, that is the key of the content's versions. */

@@ -10,12 +10,12 @@ import { signingKey } from '../../../runtime/ed25519.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { CodeQuestion } from '../../base/peer-control.ts';
 import { HOST, Room, type RoomMachine } from '../../items/testing/room.ts';
-import { encodeMessage } from '../offer-messages.ts';
+import { encodeOfferMessage } from '../offer-messages.ts';
 import { acceptNext, rowOf } from '../testing/offer-steps.ts';
 import { Channel, channelKey } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';
+import { ChannelSender } from './channel-sender.ts';
 import { Confirmations } from './confirmations.ts';
-import { PrivateSender } from './channel-sender.ts';
 import { signChannel } from './proofs.ts';
 import { pairAsRecipient } from './short-code.ts';
 
@@ -121,19 +121,17 @@ test('a machine learns nothing unless it is confirmed, and only its own confirma
   t.mock.getter(content.download!.connections, 'needsSwarm', () => true);
   const verdicts: boolean[] = [];
   const confirmations = new Confirmations(() => verdicts.shift()!);
-  const sender = new PrivateSender({
+  const sender = new ChannelSender({
     peer: pupil.peer,
     key: null,
     content,
     to: ['all'],
     confirmations,
-    termsFor: () => ({ mode: 'plain' }),
   });
   t.after(() => sender.close());
   const states: string[] = [];
-  sender.onReport = ({ name, state }) => states.push(state) > 0 && name === 'guest';
   const token = new Uint8Array(8);
-  const about = { infoHash: content.infoHash, run: token, machine: token, challenge: token, calledAs: 'all' };
+  const about = { infoHash: content.infoHash, run: token, machine: token, calledAs: 'all' };
   const report = {
     kind: 'report',
     ...about,
@@ -143,16 +141,10 @@ test('a machine learns nothing unless it is confirmed, and only its own confirma
     bytesDone: 0,
     bytesPerSecond: 0,
   };
-  sender.ask(() => ({
-    kind: 'offer',
-    ...about,
-    name: 'answer.txt',
-    size: 6,
-    mode: 'plain',
-    to: [],
-    port: 1,
-    from: '',
-  }));
+  sender.listen({
+    offerFor: () => ({ kind: 'offer', ...about, name: 'answer.txt', size: 6, mode: 'plain', to: [], from: '' }),
+    receive: ({ name, state }) => states.push(state) > 0 && name === 'guest',
+  });
   const newSigner = () => signingKey(randomBytes(32));
   const visit = async (verdict?: boolean, name = 'guest', state = 'downloading', signer = newSigner()) => {
     const link = await guests.peer.manager.pskTls.connect(
@@ -163,25 +155,27 @@ test('a machine learns nothing unless it is confirmed, and only its own confirma
     t.after(() => channel.close());
     channel.send({
       kind: 'hello',
+      machine: token,
+      instance: token,
       calledAs: 'all',
       port: 1,
       publicKey: signer.publicKey,
       signature: signChannel(channel, signer),
     });
     await pairAsRecipient(channel);
-    const heard: ChannelMessage[] = [];
+    const received: ChannelMessage[] = [];
     void channel.talk(async () => {
-      for (;;) heard.push(await channel.next());
+      for (;;) received.push(await channel.next());
     });
-    const count = (kind: string) => heard.filter((each) => each.kind === kind).length;
+    const count = (kind: string) => received.filter((each) => each.kind === kind).length;
     channel.send({ kind: 'joined' });
     if (verdict === undefined) return count;
     verdicts.splice(0, 1, verdict);
     channel.send({ kind: 'accept' });
-    channel.send({ kind: 'report', bytes: encodeMessage({ ...report, name, state }) });
+    channel.send({ kind: 'report', bytes: encodeOfferMessage({ ...report, name, state }) });
     if (name !== 'guest') await waitFor('the end of the channel', () => channel.scope.isClosed);
     else await waitFor('the verdict', () => count('confirmed') > 0 || count('unconfirmed') > 2);
-    if (count('confirmed') > 0) channel.send({ kind: 'report', bytes: encodeMessage({ ...report, name, state }) });
+    if (count('confirmed') > 0) channel.send({ kind: 'report', bytes: encodeOfferMessage({ ...report, name, state }) });
     return count;
   };
   const outsiders = [await visit(), await visit(false, 'guest', 'done'), await visit(true, 'heir of the address')];

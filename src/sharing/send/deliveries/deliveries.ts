@@ -23,11 +23,11 @@ import type {
 import { closedError, PeerError, unknownContent } from '../../base/peer-error.ts';
 import { deliveryJobs } from '../../entries/entry-jobs.ts';
 import type { HandOutCommand } from '../../versions/signing/hand-outs.ts';
+import { Confirmations } from '../channel/confirmations.ts';
 import type { ContentOffers, ContentOffersOptions } from '../content-offers.ts';
 import type { DeliveryMode } from '../delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../machine-table.ts';
 import { upgradeReasonOf } from '../other-protocol.ts';
-import { Confirmations } from '../channel/confirmations.ts';
 import { circleOf, type SeenMachine, SeenMachines } from '../seen-machines.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { coversTarget, isAddress } from '../targets.ts';

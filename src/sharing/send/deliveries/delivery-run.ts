@@ -2,10 +2,10 @@
 
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { isWithin, SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
-import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { lacksOf } from '../../../peer/base/lacks.ts';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
+import { type Caller, ChannelSender, type ChannelSenderOptions } from '../channel/channel-sender.ts';
 import type { ContentOffers, OfferedContent } from '../content-offers.ts';
 import { isExact } from '../delivery-mode.ts';
 import { judged } from '../judged-report.ts';
@@ -13,16 +13,14 @@ import type { KnownMachine } from '../machine-table.ts';
 import { ownCards } from '../network-cards.ts';
 import { identityOf } from '../offer-datagrams.ts';
 import { answerFields, type Offer, type Report } from '../offer-messages.ts';
-import { PrivateSender, type PrivateSenderOptions } from '../channel/channel-sender.ts';
 import type { Recipients } from '../recipients.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { sentAs } from '../targets.ts';
-import { needsProof, withProof } from '../update-proof.ts';
 import { offeredVersion, signerOf } from './delivered-version.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { OtherFolders } from './other-folders.ts';
 
-export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<PrivateSenderOptions, 'confirmations'> {
+export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<ChannelSenderOptions, 'confirmations'> {
   readonly peer: SendingPeer;
   readonly key: MemberKey | null;
   /** See `DeliveriesOptions`. */
@@ -40,8 +38,9 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
   const { size, isFolder, files } = content.download!.info;
   const isContinued = isResumed || orders.length > 1;
   const common = { infoHash: parseInfoHash(record.id), name: content.name!, size, isResumed, isContinued };
+  const ofChannels = { peer, key, content, to: record.to, confirmations };
   if (record.mode === 'follow') {
-    offers.offer({ ...common, ...ofLatest(options) }, recipients);
+    offers.offer({ ...common, ...ofLatest(options) }, recipients, new ChannelSender(ofChannels));
     return;
   }
   const terms = orders.map((order) => termsOf(order, options));
@@ -51,7 +50,7 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     const target = (machine && recipients.targetsOf(machine).find(isCalled)) ?? record.to.find(isCalled);
     return terms.find(({ targets }) => targets.has(target!)) ?? terms[0];
   };
-  const termsAt = (calledAs: string, at: PeerEndpoint) => termsFor(calledAs, offers.table.withPeerAt(at)).ofChannel();
+  const signerFor = (caller: Caller) => termsFor(caller.calledAs, offers.table.withProcess(caller)).signer();
   const ofHandOut = handOutFields(options);
   const isLong = hasLongList(content);
   const offered: OfferedContent = {
@@ -63,12 +62,10 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     answer: (report, machine) => termsFor(report.calledAs, machine).answer(report),
     expect: (receivers) => content.download?.connections.expect(receivers),
   };
-  const carrier =
-    content.sent && new PrivateSender({ peer, key, content, to: record.to, confirmations, termsFor: termsAt });
-  offers.offer(offered, recipients, carrier);
+  offers.offer(offered, recipients, new ChannelSender({ ...ofChannels, signerFor }));
 }
 
-/** Anybody can read or forge a public offer, so it names no hand-out. */
+/** Anybody can make a public offer, so it names no hand-out. */
 function handOutFields({ peer, record, content, receivingFolder }: RunOptions): Partial<Offer> {
   if (!content.sent || content.sharedPath === undefined) return {};
   const id = peer.keys?.handOuts.of(content.sharedPath).at(-1)?.id;
@@ -84,21 +81,17 @@ function handOutFields({ peer, record, content, receivingFolder }: RunOptions): 
 function termsOf(order: DeliveryOrder, { peer, content, record }: RunOptions) {
   const continues = record.continues?.map(parseInfoHash);
   const { mode, signed } = order;
-  const { isPrivate } = content;
   const { info } = content.download!;
   const others = signed && peer.keys && new OtherFolders(peer.keys, signed, isExact(mode), peer.scope);
-  const signature = () => ({ signer: signerOf(peer, content, signed), version: offeredVersion(peer, content, signed) });
+  const signer = () => signerOf(peer, content, signed);
+  // Whoever only passes a public content on names no publisher.
+  const hasVersion = content.isPrivate || signer() !== undefined;
   return {
     targets: new Set(order.to),
-    ofChannel: () => ({ mode, ...signature() }),
-    complete(plain: Offer): Offer {
-      const offer = { ...plain, sequence: others?.sequence, continues };
-      // A private delivery proves its sender in the channel.
-      if (isPrivate) return offer;
-      const { signer, version } = signature();
-      if (!signer || !version) return { ...offer, mode };
-      const request = { ...offer, mode, version };
-      return needsProof(request) ? withProof(request, signer) : request;
+    signer,
+    complete(offer: Offer): Offer {
+      const version = hasVersion ? offeredVersion(peer, content, signed) : undefined;
+      return { ...offer, mode, version, sequence: others?.sequence, continues };
     },
     answer: async (report: Report) => await others?.answer(report),
     judge(report: Report): Report {

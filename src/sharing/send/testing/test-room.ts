@@ -8,13 +8,14 @@ import { Network } from '../../../peer/discovery/network/network.ts';
 import type { RequestSocket, RequestSocketOptions } from '../../../peer/discovery/network/request-socket.ts';
 import { mdnsMeeting } from '../../machines/meetings/mdns-meeting.ts';
 import type { Meeting } from '../../machines/meetings/meeting.ts';
+import type { ChannelSender } from '../channel/channel-sender.ts';
 import { ContentOffers } from '../content-offers.ts';
 import { OfferListener } from '../offer-listener.ts';
 import { Recipients } from '../recipients.ts';
 
 export const SENDER = '192.0.2.200';
 
-/** Machines in memory that answer a sender's calls, and ignore its offers. They meet only by multicast DNS. */
+/** Machines in memory that answer a sender's calls, and ignore its invitations. They meet only by multicast DNS. */
 export class TestRoom {
   readonly lan: TestNetwork;
   readonly key = generateMemberKey();
@@ -47,7 +48,7 @@ export class TestRoom {
   async machine(number: number, discovery = this.peer(`192.0.2.${number}`), key = this.key) {
     const machine = { name: `pc-${number}`, labels: ['lab'], folder: 'data' };
     const { scope } = discovery.network;
-    await new OfferListener({ scope, discovery, key, machine, port: 6881, onOffer: () => {} }).listen();
+    await new OfferListener({ scope, discovery, key, machine, port: 6881, onInvitation: () => {} }).listen();
     return discovery;
   }
 
@@ -60,7 +61,7 @@ export class TestRoom {
     return {
       offer: (...to: string[]) => {
         const recipients = new Recipients(to, this.lan.scope);
-        offers.offer({ infoHash: new Uint8Array(20), name: 'exam', size: 1 }, recipients);
+        offers.offer({ infoHash: new Uint8Array(20), name: 'exam', size: 1 }, recipients, noChannels());
         return recipients;
       },
       async close() {
@@ -85,4 +86,9 @@ export class TestRoom {
     this.#sockets.set(name, (datagram, from) => onDatagram(socket, datagram, from));
     return socket;
   }
+}
+
+function noChannels(): ChannelSender {
+  const channels = { id: new Uint8Array(20), isPublic: true, listen() {}, repeat() {}, dismiss() {}, async close() {} };
+  return channels as unknown as ChannelSender;
 }

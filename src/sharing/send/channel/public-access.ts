@@ -1,27 +1,22 @@
-// The route of a public offer. Datagrams get lost, arrive several times and can be replayed. So this route chooses when
-// and where to answer, and takes an offer as proven only when the sender has repeated a challenge.
+// How a recipient gets a public content: like any other download, with the sender as its first peer.
 
 import { basename, dirname, join } from 'node:path';
-import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { parseVersion, type Version } from '../../peer/base/versions/version.ts';
-import type { PeerContent } from '../../peer/content/peer-content.ts';
-import { visibleName } from '../../peer/store/ownership/saved-name.ts';
-import type { Scope } from '../../runtime/scope.ts';
-import { OfferError } from './offer-error.ts';
-import type { OfferListener } from './offer-listener.ts';
-import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
-import type { Arrival, OfferRoute, SuppliedContent } from './offer-route.ts';
-import { folderOfSender } from './sender-folder.ts';
-import type { SendingPeer } from './sending-peer.ts';
-import { namedVersion, needsProof, provenVersion } from './update-proof.ts';
+import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import { parseVersion, type Version } from '../../../peer/base/versions/version.ts';
+import type { PeerContent } from '../../../peer/content/peer-content.ts';
+import { visibleName } from '../../../peer/store/ownership/saved-name.ts';
+import type { Arrival, ContentAccess, SuppliedContent } from '../content-access.ts';
+import { OfferError } from '../offer-error.ts';
+import { type Offer, offeredAs, type Report } from '../offer-messages.ts';
+import { folderOfSender } from '../sender-folder.ts';
+import type { SendingPeer } from '../sending-peer.ts';
+import type { SenderTerms } from './proofs.ts';
 
-export interface DatagramRouteOptions {
-  readonly scope: Scope;
+export interface PublicAccessOptions {
   readonly peer: SendingPeer;
   readonly key: MemberKey | null;
-  readonly listener: Pick<OfferListener, 'send'>;
   /** Where to save accepted contents, an absolute path. */
   readonly downloads: string;
   /** Starts a public download unless another process of the user has it, or has the `name` that it needs. */
@@ -34,43 +29,23 @@ interface ExclusiveDownload {
   readonly name?: string | undefined;
 }
 
-export class DatagramRoute implements OfferRoute {
-  readonly isPrivate = false;
-  readonly code = undefined;
-  readonly isOver = false;
-  isProven = false;
-  readonly #options: DatagramRouteOptions;
-  readonly #challenge: Uint8Array;
+export class PublicAccess implements ContentAccess {
   /** Where it accepts peers. */
-  #sender: PeerEndpoint;
-  #replyTo: PeerEndpoint | undefined;
-  /** True if an offer waits for its report. Other reports go out only with another state, reason or question. */
-  #isAsked = false;
-  #lastReport: Report | undefined;
+  readonly #sender: PeerEndpoint;
+  readonly #terms: SenderTerms;
+  readonly #options: PublicAccessOptions;
+  /** True from an offer until its report. */
+  #isOfferFresh = false;
   #hasSupplied = false;
 
-  constructor(sender: PeerEndpoint, options: DatagramRouteOptions) {
+  constructor(sender: PeerEndpoint, terms: SenderTerms, options: PublicAccessOptions) {
     this.#sender = sender;
+    this.#terms = terms;
     this.#options = options;
-    this.#challenge = options.scope.random.bytes(TOKEN_BYTES);
   }
 
-  get host(): string {
-    return this.#sender.host;
-  }
-
-  /** Takes note of a datagram. */
-  heard({ echo, answer }: Offer, from: PeerEndpoint): void {
-    // An answer or an echo is the reply to a report, and asks for none.
-    if (answer) return;
-    if (echo !== undefined) {
-      if (Buffer.compare(echo, this.#challenge) !== 0) return;
-      this.isProven = true;
-      this.#sender = { ...this.#sender, host: from.host };
-      return;
-    }
-    this.#replyTo = from;
-    this.#isAsked = true;
+  offered(): void {
+    this.#isOfferFresh = true;
   }
 
   maySee(content: PeerContent): boolean {
@@ -85,7 +60,7 @@ export class DatagramRoute implements OfferRoute {
     const { name, size, from, mode } = offer;
     const { downloads, key } = this.#options;
     const folder = chosen ?? downloads;
-    const version = versionIn(offer);
+    const version = this.#trustedVersion(offer);
     const infoHash = version ? parseInfoHash(version.sha1) : offer.infoHash;
     // No later version can choose another name than the one that was accepted.
     const fixedName = mode === 'follow' && { saveAs: visibleName(name) };
@@ -124,39 +99,37 @@ export class DatagramRoute implements OfferRoute {
     return exclusively ? exclusively(download, () => start(arrival)) : start(arrival);
   }
 
-  report(report: Report, supplied: SuppliedContent | undefined): void {
-    if (supplied) this.#supply(supplied, report);
-    const last = this.#lastReport;
-    const isNews = report.state !== last?.state || report.reason !== last.reason || report.question !== last.question;
-    const isDue = isNews || this.#isAsked;
-    this.#lastReport = report;
-    this.#isAsked = false;
-    if (!isDue || !this.#replyTo) return;
-    this.#options.listener.send({ ...report, challenge: this.#challenge }, this.#replyTo);
-  }
-
-  #supply({ content, isSenderAccepted }: SuppliedContent, { state, bytesPerSecond }: Report): void {
+  supply({ content, isSenderAccepted }: SuppliedContent, { state, bytesPerSecond }: Report): void {
     // A content that was complete before its check may have dropped the sender.
     if (!this.#hasSupplied && content.state !== 'seeding') {
       content.addPeers([{ ...this.#sender, isNamed: isSenderAccepted }]);
     }
     this.#hasSupplied = true;
     // An offer shows that the sender is there. So a download that receives nothing need not wait for its next try.
-    if (!this.#isAsked || state !== 'downloading' || bytesPerSecond > 0) return;
+    const isFresh = this.#isOfferFresh;
+    this.#isOfferFresh = false;
+    if (!isFresh || state !== 'downloading' || bytesPerSecond > 0) return;
     this.#options.peer.discovery.neighbours?.admit(this.#sender);
     content.addPeers([{ ...this.#sender, isWaiting: true }]);
   }
+
+  /** Returns undefined for a plain offer, which changes no earlier download. @throws {OfferError} NOT_AS_OFFERED */
+  #trustedVersion(offer: Offer): Version | undefined {
+    if (offer.mode === 'follow') {
+      const version = offer.version && parseVersion(offer.version);
+      if (!version || version.isPrivate) throw new OfferError('NOT_AS_OFFERED', 'the offer has no valid version');
+      return version;
+    }
+    if (offer.mode === 'plain' && !(offer.version && offer.continues)) return undefined;
+    const version = namedVersion(offer);
+    // Anybody can pass a public version on, so its publisher must also have signed the channel.
+    if (this.#terms.hasSigned({ version })) return version;
+    throw new OfferError('NOT_AS_OFFERED', 'the publisher has not signed this update');
+  }
 }
 
-/** Returns undefined for a plain offer, which proves no publisher. @throws {OfferError} NOT_AS_OFFERED */
-function versionIn(offer: Offer): Version | undefined {
-  if (offer.mode === 'follow') {
-    const version = offer.version && parseVersion(offer.version);
-    if (!version || version.isPrivate) throw new OfferError('NOT_AS_OFFERED', 'the offer has no valid version');
-    return version;
-  }
-  if (!needsProof(offer)) return undefined;
-  const version = provenVersion(offer);
-  if (!version) throw new OfferError('NOT_AS_OFFERED', 'the publisher has not signed this update');
-  return version;
+/** Returns the version in an offer if it is that of the offered content. */
+function namedVersion(offer: Offer): Version | undefined {
+  const version = offer.version && parseVersion(offer.version);
+  return version?.sha1 === formatInfoHash(offer.infoHash) && !version.isPrivate ? version : undefined;
 }

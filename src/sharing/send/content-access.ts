@@ -1,5 +1,5 @@
-// An offer reaches a machine in datagrams (`share --to`) or in a channel (`send`). A route hides which of the two it
-// is. It knows what the sender has proven, and carries the reports back. It decides nothing about the offer.
+// Every offer arrives in a channel. But a public content is then fetched like any other, and a private one needs the
+// pass of its run. A `ContentAccess` hides that difference. It decides nothing about the offer.
 
 import type { Version } from '../../peer/base/versions/version.ts';
 import type { ContentGetOptions } from '../../peer/content/get-options.ts';
@@ -10,7 +10,7 @@ import type { DeliveryMode } from './delivery-mode.ts';
 import type { ProvenKey } from './key-question.ts';
 import type { Offer, Report } from './offer-messages.ts';
 
-/** What an offer asks of this peer, whatever its route. */
+/** What an offer asks of this peer. */
 export interface Arrival {
   readonly mode: DeliveryMode;
   readonly isPrivate: boolean;
@@ -39,18 +39,7 @@ export interface Arrival {
   readonly isOriginOf: (content: PeerContent) => boolean;
 }
 
-export interface OfferRoute {
-  /** True if only the recipients can get the content. */
-  readonly isPrivate: boolean;
-  /** The sender's address. */
-  readonly host: string;
-  /** For both users to compare. */
-  readonly code: string | undefined;
-  /** True once the offer is known not to be a replay. */
-  readonly isProven: boolean;
-  /** True once nothing can arrive this way any more. */
-  readonly isOver: boolean;
-
+export interface ContentAccess {
   /** Returns whether the sender may learn that the peer has this content. */
   maySee(content: PeerContent): boolean;
   /** Returns whether an unfinished content may use this sender, although nobody has accepted the sender. */
@@ -66,8 +55,10 @@ export interface OfferRoute {
    * @throws {OfferError} if the sender is gone; {PeerError} if another process has the path; as `start`
    */
   withAccess<Result>(arrival: Arrival, start: (arrival: Arrival) => Promise<Result>): Promise<Result>;
-  /** Takes the present state, as often as it may have changed. Also keeps `supplied` in touch with the sender. */
-  report(report: Report, supplied: SuppliedContent | undefined): void;
+  /** Keeps a content in touch with the sender. It is called with each report. */
+  supply(supplied: SuppliedContent, report: Report): void;
+  /** Takes each offer of the channel, before the `ReceivedOffer` does. */
+  offered(offer: Offer): void;
 }
 
 /** The content that an offer has led to. */

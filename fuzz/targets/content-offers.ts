@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { decodeMessage, encodeMessage } from '../../src/sharing/machines/machine-messages.ts';
+import { MAX_TEXT_BYTES } from '../../src/sharing/machines/message-fields.ts';
 import { DELIVERY_MODES } from '../../src/sharing/send/delivery-mode.ts';
-import { decodeMessage, encodeMessage } from '../../src/sharing/send/machine-messages.ts';
-import { MAX_TEXT_BYTES } from '../../src/sharing/send/message-fields.ts';
 import {
   decodeOfferMessage,
   encodeOfferMessage,
@@ -15,7 +15,7 @@ import type { Target } from '../target.ts';
 /** Offers of contents to other machines, their reports, and what machines say about themselves. Without a key, anybody can send them. */
 export const contentOffers: Target = {
   name: 'content-offers',
-  covers: ['sharing/send/machine-messages.ts', 'sharing/send/offer-messages.ts'],
+  covers: ['sharing/machines/machine-messages.ts', 'sharing/send/offer-messages.ts'],
   refusals: [],
   sample(random) {
     const infoHash = exactBytes(random, 20);

@@ -159,7 +159,7 @@ export const FAULTS = {
     focus: FOCUSES['old-address'],
     check: 'wrong-recipient',
     edits: {
-      'sharing/send/machine-table.ts': [
+      'sharing/machines/machine-table.ts': [
         { right: 'return this.#isPinned(machine, pin);', wrong: 'return this.includes(machine, pin.host);' },
       ],
     },

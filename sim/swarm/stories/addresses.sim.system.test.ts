@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { NOTICED_MS } from './exam.ts';
 import { simulate } from './simulate.ts';
 
-const { pinnedTarget } = await import('../../../src/sharing/send/targets.ts');
+const { pinnedTarget } = await import('../../../src/sharing/machines/targets.ts');
 const COPY = '/downloads/from-teacher/marks';
 
 async function room(lab, isClone) {

@@ -8,10 +8,10 @@ import { listedEntries } from '../base/listed-entries.ts';
 import type { ContentStatus } from '../base/peer-control.ts';
 import { absentIdOf } from '../machines/absent-id.ts';
 import { absentOf, type Likeness } from '../machines/machine-ids.ts';
+import { answersTo, isAddress, isAll, isSameAddress, type Named, pinOf, sentAs } from '../machines/targets.ts';
 import { byMachine } from '../send/deliveries/logins.ts';
 import type { UndecidedOffer } from '../send/received-offer.ts';
 import type { OwedMachine } from '../send/recipients.ts';
-import { answersTo, isAddress, isAll, isSameAddress, type Named, pinOf, sentAs } from '../send/targets.ts';
 import type { HandOut } from '../versions/signing/hand-outs.ts';
 
 export type HandInState = 'none' | 'offered' | 'incomplete' | 'ambiguous' | 'done';

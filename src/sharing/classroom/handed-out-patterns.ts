@@ -3,8 +3,8 @@
 
 import type { IgnoreFile } from '../../peer/disk/tree/source.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { MachineTable } from '../send/machine-table.ts';
-import { answersTo, isAll, sentAs } from '../send/targets.ts';
+import type { MachineTable } from '../machines/machine-table.ts';
+import { answersTo, isAll, sentAs } from '../machines/targets.ts';
 import { itemAround } from './answered-hand-out.ts';
 import { hasCreatedFolder, storedVersion } from './stored-receipts.ts';
 

@@ -7,12 +7,12 @@ import { compareNames } from '../../runtime/text/name-order.ts';
 import type { ContentStatus, FollowerStatus, MachineStatus } from '../base/peer-control.ts';
 import { absentIdOf } from '../machines/absent-id.ts';
 import { type Likeness, pairUp } from '../machines/machine-ids.ts';
+import type { KnownMachine } from '../machines/machine-table.ts';
+import { upgradeReasonOf } from '../machines/other-protocol.ts';
+import { type Named, pinnedTarget } from '../machines/targets.ts';
 import { remarksOn, stateInWords } from '../send/deliveries/delivery-summary.ts';
 import { byMachine } from '../send/deliveries/logins.ts';
-import type { KnownMachine } from '../send/machine-table.ts';
-import { upgradeReasonOf } from '../send/other-protocol.ts';
 import type { OwedMachine } from '../send/recipients.ts';
-import { type Named, pinnedTarget } from '../send/targets.ts';
 import { type Collection, type HandInState, receivedAmong, stateOf } from './hand-ins.ts';
 
 /** For each machine. The list of contents has them all. */

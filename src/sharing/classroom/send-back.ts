@@ -4,10 +4,10 @@ import { shownName } from '../../runtime/text/visible-text.ts';
 import { mayExist } from '../base/may-exist.ts';
 import { PeerError, unknownContent } from '../base/peer-error.ts';
 import { isAt } from '../machines/machine-ids.ts';
+import type { KnownMachine } from '../machines/machine-table.ts';
+import { pinnedTarget } from '../machines/targets.ts';
 import type { Deliveries } from '../send/deliveries/deliveries.ts';
-import type { KnownMachine } from '../send/machine-table.ts';
 import type { SendingPeer } from '../send/sending-peer.ts';
-import { pinnedTarget } from '../send/targets.ts';
 
 /**
  * Returns the path of an item and the targets of its sender.

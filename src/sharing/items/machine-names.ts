@@ -1,5 +1,5 @@
-import { ALL_MACHINES } from '../send/machine-messages.ts';
-import { answersTo, isSameAddress, sentAs } from '../send/targets.ts';
+import { ALL_MACHINES } from '../machines/machine-messages.ts';
+import { answersTo, isSameAddress, sentAs } from '../machines/targets.ts';
 
 export { OWN_MACHINE } from '../send/silent-targets.ts';
 

@@ -1,9 +1,9 @@
 // A typed address means the machine that answers there. Within days, DHCP may give that machine another
 // address, and its old one to a stranger. So a delivery pins each address to the first machine that it finds there.
 
-import type { KnownMachine, MachineTable } from './machine-table.ts';
+import type { KnownMachine, MachineTable } from '../machines/machine-table.ts';
+import { isAddress, pinnedTarget, pinOf } from '../machines/targets.ts';
 import { isOtherLogin, isSameComputer } from './one-login.ts';
-import { isAddress, pinnedTarget, pinOf } from './targets.ts';
 
 /** The pinned targets of each typed address. One machine may run several peers. */
 export type StoredPins = Readonly<Record<string, readonly string[]>>;

@@ -8,8 +8,8 @@ import { Network } from '../../peer/discovery/network/network.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { HOST, Room } from '../items/testing/room.ts';
+import { OfferListener } from '../machines/machine-listener.ts';
 import { ContentOffers } from './content-offers.ts';
-import { OfferListener } from './offer-listener.ts';
 import { acceptNext, rowOf } from './testing/offer-steps.ts';
 
 test('a machine that `send` names beside its label answers for both', async (t) => {

@@ -8,16 +8,16 @@ import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { Wakeup } from '../../runtime/wakeup.ts';
 import { MAX_MACHINES } from '../machines/machine-ids.ts';
+import { type Ack, type Invitation, MAX_TARGETS_BYTES, TOKEN_BYTES } from '../machines/machine-messages.ts';
+import { MachineSearch, type MachineSearchOptions, type SearchEvents } from '../machines/machine-search.ts';
+import type { KnownMachine, MachineTable } from '../machines/machine-table.ts';
+import { ENTRY_BYTES } from '../machines/message-fields.ts';
+import { isAddress, sentAs } from '../machines/targets.ts';
 import type { Caller, ChannelSender } from './channel/channel-sender.ts';
-import { type Ack, type Invitation, MAX_TARGETS_BYTES, TOKEN_BYTES } from './machine-messages.ts';
-import { MachineSearch, type MachineSearchOptions, type SearchEvents } from './machine-search.ts';
-import type { KnownMachine, MachineTable } from './machine-table.ts';
-import { ENTRY_BYTES } from './message-fields.ts';
 import type { Offer, Report } from './offer-messages.ts';
 import type { Recipient } from './recipient-row.ts';
 import { Recipients } from './recipients.ts';
 import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';
-import { isAddress, sentAs } from './targets.ts';
 
 /** How often an offer is repeated. Each repetition asks the machines for a report. */
 const REPEAT_MS = 1_000;

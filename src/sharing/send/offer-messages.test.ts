@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { MAX_TEXT_BYTES } from './message-fields.ts';
+import { MAX_TEXT_BYTES } from '../machines/message-fields.ts';
 import { decodeOfferMessage, encodeOfferMessage, type Offer, type Report } from './offer-messages.ts';
 
 const offer: Offer = {

@@ -5,11 +5,11 @@ import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { VERSION_BYTES } from '../../peer/base/versions/version.ts';
 import type { OfferedAs } from '../../peer/content/offered-as.ts';
 import type { Answer } from '../entries/entry-record.ts';
+import { CLAIM, cardList, MAX_ADDRESSES_BYTES, TOKEN_BYTES } from '../machines/machine-messages.ts';
+import * as field from '../machines/message-fields.ts';
 import { HAND_OUT_ID_BYTES } from '../versions/signing/hand-outs.ts';
 import { DELIVERY_MODES } from './delivery-mode.ts';
 import { QUESTION_BYTES } from './key-question.ts';
-import { CLAIM, cardList, MAX_ADDRESSES_BYTES, TOKEN_BYTES } from './machine-messages.ts';
-import * as field from './message-fields.ts';
 import { lacksField } from './reported-lacks.ts';
 
 const KEY_BYTES = 32;

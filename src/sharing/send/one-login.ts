@@ -4,9 +4,9 @@
 import { addressKind } from '../../net/address-kind.ts';
 import { localMoment } from '../../runtime/text/local-time.ts';
 import { isAt, type Likeness } from '../machines/machine-ids.ts';
-import { ALL_MACHINES } from './machine-messages.ts';
-import type { KnownMachine, MachineTable } from './machine-table.ts';
-import { answersTo, type Named, pinnedTarget, pinOf, sentAs } from './targets.ts';
+import { ALL_MACHINES } from '../machines/machine-messages.ts';
+import type { KnownMachine, MachineTable } from '../machines/machine-table.ts';
+import { answersTo, type Named, pinnedTarget, pinOf, sentAs } from '../machines/targets.ts';
 
 /** The reason of a refusal names at most this many. */
 const MAX_CHOICES = 8;

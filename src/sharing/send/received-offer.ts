@@ -8,6 +8,7 @@ import { codeOf } from '../../runtime/coded-error.ts';
 import type { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
+import type { OfferListener } from '../machines/machine-listener.ts';
 import { type AskAboutKeys, receive, recognize, type StartedArrival } from './arrival.ts';
 import type { OfferChannel } from './channel/offer-channel.ts';
 import type { Arrival } from './content-access.ts';
@@ -24,7 +25,6 @@ import {
 } from './followed-offer.ts';
 import { KeyInquiry } from './key-inquiry.ts';
 import { HandingInError, OfferError } from './offer-error.ts';
-import type { OfferListener } from './offer-listener.ts';
 import { answerOf, type Offer, type Report } from './offer-messages.ts';
 import {
   checkAgain,

@@ -7,15 +7,16 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { OfferListener, type OfferListenerOptions } from '../machines/machine-listener.ts';
+import type { ForeignOffer, Invitation } from '../machines/machine-messages.ts';
+import { ForeignOffers } from '../machines/other-protocol.ts';
+import { answersTo, isAddress } from '../machines/targets.ts';
 import { ChannelReceiver, type ChannelReceiverOptions, type IncomingCode } from './channel/channel-receiver.ts';
 import type { OfferChannel, OfferChannelOptions } from './channel/offer-channel.ts';
 import type { DeliveryMode } from './delivery-mode.ts';
 import { keyOf } from './followed-offer.ts';
-import type { ForeignOffer, Invitation } from './machine-messages.ts';
 import { OfferError } from './offer-error.ts';
-import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
 import type { Offer } from './offer-messages.ts';
-import { ForeignOffers } from './other-protocol.ts';
 import {
   EXPIRED_MS,
   ReceivedOffer,
@@ -24,7 +25,6 @@ import {
   type UndecidedOffer,
 } from './received-offer.ts';
 import { folderAmong, SenderAddresses } from './sender-folder.ts';
-import { answersTo, isAddress } from './targets.ts';
 
 /**
  * Offers without a key may come from anybody. This many wait for the user: enough for a room in which everybody sends a

@@ -10,12 +10,13 @@ import { compareNames } from '../../runtime/text/name-order.ts';
 import { firstAfter } from '../../runtime/wakeup.ts';
 import { absentIdOf, isAbsentId } from '../machines/absent-id.ts';
 import { absentOf, isAmong, isAt, type Likeness, pairUp } from '../machines/machine-ids.ts';
+import type { MachineSearch } from '../machines/machine-search.ts';
+import { type KnownMachine, type MachineTable, SILENT_MS } from '../machines/machine-table.ts';
+import { upgradeReasonOf } from '../machines/other-protocol.ts';
+import { isAddress, isAll, pinOf, sentAs, shownTarget } from '../machines/targets.ts';
 import { AddressPins, type StoredPins } from './address-pins.ts';
-import type { MachineSearch } from './machine-search.ts';
-import { type KnownMachine, type MachineTable, SILENT_MS } from './machine-table.ts';
 import type { Report } from './offer-messages.ts';
 import { mayMeanOtherLogin, OneLogin, type RefusedTargets } from './one-login.ts';
-import { upgradeReasonOf } from './other-protocol.ts';
 import {
   awaitingUpgrade,
   deadlinesOf,
@@ -36,7 +37,6 @@ import {
   type Silence,
   silenceOf,
 } from './silent-targets.ts';
-import { isAddress, isAll, pinOf, sentAs, shownTarget } from './targets.ts';
 
 /** A machine sends no report while it parses a long list of files. */
 const SILENT_WITH_LONG_LIST_MS = 15_000;

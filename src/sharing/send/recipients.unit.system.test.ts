@@ -5,7 +5,7 @@ import { STALL_MS } from '../../peer/content/stall.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { PROTOCOL } from '../base/protocol.ts';
 import { MAX_MACHINES } from '../machines/machine-ids.ts';
-import { MachineTable, SILENT_MS } from './machine-table.ts';
+import { MachineTable, SILENT_MS } from '../machines/machine-table.ts';
 import { decodeOfferMessage, encodeOfferMessage } from './offer-messages.ts';
 import { Recipients } from './recipients.ts';
 import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';

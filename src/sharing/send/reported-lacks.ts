@@ -1,7 +1,7 @@
 // A report names the links and folders that its machine could not create. The sender knows the left-out files itself.
 
 import { type Lack, MAX_LACK_PATHS, missingAmong } from '../../peer/base/lacks.ts';
-import * as field from './message-fields.ts';
+import * as field from '../machines/message-fields.ts';
 
 /** With these limits for each kind, a report still fits into a message of the channel. The counts stay exact. */
 const MAX_REASON_BYTES = 100;

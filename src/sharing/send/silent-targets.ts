@@ -3,10 +3,10 @@
 import { areSiblings } from '../../runtime/text/did-you-mean.ts';
 import { localMoment } from '../../runtime/text/local-time.ts';
 import { nearestName } from '../../runtime/text/nearest-name.ts';
-import { ALL_MACHINES } from './machine-messages.ts';
-import type { MachineSearch } from './machine-search.ts';
-import type { KnownMachine } from './machine-table.ts';
-import { answersTo, isAddress, isAll, isSameAddress, pinOf, sentAs } from './targets.ts';
+import { ALL_MACHINES } from '../machines/machine-messages.ts';
+import type { MachineSearch } from '../machines/machine-search.ts';
+import type { KnownMachine } from '../machines/machine-table.ts';
+import { answersTo, isAddress, isAll, isSameAddress, pinOf, sentAs } from '../machines/targets.ts';
 
 /** By then, the machines that run have answered. */
 export const ANSWERED_MS = 1_000;

@@ -14,10 +14,10 @@ import {
   shortFingerprint,
 } from '../../base/data-folder/saved-settings.ts';
 import { PeerError } from '../../base/peer-error.ts';
-import { MAX_TARGETS_BYTES } from '../../send/machine-messages.ts';
-import { ENTRY_BYTES } from '../../send/message-fields.ts';
+import { MAX_TARGETS_BYTES } from '../../machines/machine-messages.ts';
+import { ENTRY_BYTES } from '../../machines/message-fields.ts';
+import { isAddress, isAll, type Named, sentAs } from '../../machines/targets.ts';
 import { MAX_SENDER_CHARACTERS } from '../../send/sender-folder.ts';
-import { isAddress, isAll, type Named, sentAs } from '../../send/targets.ts';
 
 export interface MachineSettingsOptions {
   /** The host name, and the labels of `--label`. */

@@ -3,8 +3,8 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { formatIp, parseIp, withoutZone } from '../../../net/address.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
-import { IDENTITY } from '../machine-messages.ts';
-import * as field from '../message-fields.ts';
+import { IDENTITY } from '../../machines/machine-messages.ts';
+import * as field from '../../machines/message-fields.ts';
 
 /** The length of a commitment, a nonce, a proof and a pass. */
 export const NONCE_BYTES = SENT_SECRET_BYTES;

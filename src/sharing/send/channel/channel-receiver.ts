@@ -6,7 +6,7 @@ import { PeerTransportError } from '../../../peer/base/transport/peer-transport.
 import { Allowance } from '../../../peer/discovery/local/allowance.ts';
 import { type SigningKey, signingKey } from '../../../runtime/ed25519.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { type Claim, encodeMessage, type Invitation, type Refusal } from '../machine-messages.ts';
+import { type Claim, encodeMessage, type Invitation, type Refusal } from '../../machines/machine-messages.ts';
 import { encodeOfferMessage, type Offer, type Report } from '../offer-messages.ts';
 import { Channel, channelKey } from './channel.ts';
 import { OfferChannel, type OfferChannelOptions } from './offer-channel.ts';

@@ -7,11 +7,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { encodeVersion, signVersion, succession, type Version } from '../../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
 import type { SigningKey } from '../../../runtime/ed25519.ts';
+import { coversTarget } from '../../machines/targets.ts';
 import type { DeliveredName } from '../../versions/signing/delivered-paths.ts';
 import { continuedBy } from '../../versions/signing/migrations/lineages.ts';
 import { type DeliveryMode, isExact } from '../delivery-mode.ts';
 import type { SendingPeer } from '../sending-peer.ts';
-import { coversTarget } from '../targets.ts';
 
 export interface DeliveredVersion {
   /** The path whose key has signed it. */

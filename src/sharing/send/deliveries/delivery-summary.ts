@@ -3,9 +3,9 @@
 import { isIncomplete, lacksInWords } from '../../../peer/base/lacks.ts';
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
 import type { DeliverySummary, MachineStatus } from '../../base/peer-control.ts';
+import { isAddress, shownTarget } from '../../machines/targets.ts';
 import type { Recipient } from '../recipient-row.ts';
 import type { OwedMachine } from '../recipients.ts';
-import { isAddress, shownTarget } from '../targets.ts';
 import { hasAllBytes } from './delivery-wait.ts';
 import { isRemembered } from './is-remembered.ts';
 

@@ -2,8 +2,8 @@
 // delivery once the known ones have it.
 
 import type { Likeness } from '../../machines/machine-ids.ts';
-import type { SeenMachine } from '../seen-machines.ts';
-import { answersTo, isAddress, isAll, isSameAddress, sentAs } from '../targets.ts';
+import type { SeenMachine } from '../../machines/seen-machines.ts';
+import { answersTo, isAddress, isAll, isSameAddress, sentAs } from '../../machines/targets.ts';
 
 /** A part of the stored record. */
 export interface Latecomers {

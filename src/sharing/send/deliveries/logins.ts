@@ -3,7 +3,7 @@
 // two running peers with different labels, because the user addresses them separately.
 
 import type { Likeness } from '../../machines/machine-ids.ts';
-import { hasSameLabels, type Named } from '../targets.ts';
+import { hasSameLabels, type Named } from '../../machines/targets.ts';
 
 /**
  * Returns the logins of each machine.

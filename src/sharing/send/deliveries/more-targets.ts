@@ -2,9 +2,9 @@
 // earlier target keeps its outcomes, its mode and its rule for strangers. Only the machines named now check it again.
 
 import { pairUp } from '../../machines/machine-ids.ts';
+import type { SeenMachine } from '../../machines/seen-machines.ts';
+import { answersTo, isAddress, isSameAddress, pinOf, sentAs, spellingOf } from '../../machines/targets.ts';
 import type { OwedMachine } from '../recipients.ts';
-import type { SeenMachine } from '../seen-machines.ts';
-import { answersTo, isAddress, isSameAddress, pinOf, sentAs, spellingOf } from '../targets.ts';
 import { type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { NO_LATECOMERS } from './latecomers.ts';
 

@@ -1,6 +1,6 @@
 // A command that continues a delivery must mean the same machines, wherever they are now.
 
-import { isAddress, pinOf } from '../targets.ts';
+import { isAddress, pinOf } from '../../machines/targets.ts';
 import { type DeliveryRecord, ordersOf } from './delivery-record.ts';
 
 /** Replaces each typed address with its pinned targets, if it has any. Those of a refused one are several logins. */

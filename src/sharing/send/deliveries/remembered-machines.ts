@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { Scope } from '../../../runtime/scope.ts';
-import { SeenMachines } from '../seen-machines.ts';
+import { SeenMachines } from '../../machines/seen-machines.ts';
 
 /** @param userFolder the folder for the data of all peers of the user */
 export function seenFileIn(userFolder: string): string {

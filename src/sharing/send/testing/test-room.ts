@@ -6,11 +6,11 @@ import { Roster } from '../../../peer/discovery/local/roster.ts';
 import { TestNetwork } from '../../../peer/discovery/local/testing/test-network.ts';
 import { Network } from '../../../peer/discovery/network/network.ts';
 import type { RequestSocket, RequestSocketOptions } from '../../../peer/discovery/network/request-socket.ts';
+import { OfferListener } from '../../machines/machine-listener.ts';
 import { mdnsMeeting } from '../../machines/meetings/mdns-meeting.ts';
 import type { Meeting } from '../../machines/meetings/meeting.ts';
 import type { ChannelSender } from '../channel/channel-sender.ts';
 import { ContentOffers } from '../content-offers.ts';
-import { OfferListener } from '../offer-listener.ts';
 import { Recipients } from '../recipients.ts';
 
 export const SENDER = '192.0.2.200';

@@ -1,10 +1,10 @@
 // The machines that some targets stand for at this moment, including those that would not get a delivery now.
 
 import { compareNames } from '../../../../runtime/text/name-order.ts';
+import type { KnownMachine, MachineTable } from '../../../machines/machine-table.ts';
+import { upgradeReasonOf } from '../../../machines/other-protocol.ts';
+import { shownTarget } from '../../../machines/targets.ts';
 import { byMachine } from '../../../send/deliveries/logins.ts';
-import type { KnownMachine, MachineTable } from '../../../send/machine-table.ts';
-import { upgradeReasonOf } from '../../../send/other-protocol.ts';
-import { shownTarget } from '../../../send/targets.ts';
 
 export interface Addressee {
   readonly name: string;

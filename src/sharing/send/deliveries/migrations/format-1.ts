@@ -3,12 +3,12 @@
 
 import type { Entry } from '../../../entries/entry.ts';
 import { absentOf, type Likeness } from '../../../machines/machine-ids.ts';
+import { isAddress, pinnedTarget, pinOf } from '../../../machines/targets.ts';
 import { continuedBy } from '../../../versions/signing/migrations/lineages.ts';
 import type { PathKeys } from '../../../versions/signing/path-keys.ts';
 import type { StoredPins } from '../../address-pins.ts';
 import { type DeliveryMode, isExact } from '../../delivery-mode.ts';
 import type { SendingPeer } from '../../sending-peer.ts';
-import { isAddress, pinnedTarget, pinOf } from '../../targets.ts';
 import { type DeliveredVersion, nameOf } from '../delivered-version.ts';
 import { type DeliveryOrder, type DeliveryRecord, LIFETIME_MS } from '../delivery-record.ts';
 

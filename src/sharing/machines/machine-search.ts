@@ -8,11 +8,11 @@ import type { Sockets } from '../../peer/discovery/network/network.ts';
 import type { RequestSocket } from '../../peer/discovery/network/request-socket.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { MAX_MACHINES } from '../machines/machine-ids.ts';
-import type { MachineDiscovery, Seeking } from '../machines/meetings/meeting.ts';
+import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './machine-datagrams.ts';
+import { MAX_MACHINES } from './machine-ids.ts';
 import { type Ack, type Hello, type Invitation, TOKEN_BYTES } from './machine-messages.ts';
 import { type KnownMachine, MachineTable, type MachineTableOptions } from './machine-table.ts';
-import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
+import type { MachineDiscovery, Seeking } from './meetings/meeting.ts';
 import { circleOf, SeenMachines } from './seen-machines.ts';
 import { answersTo, isAddress, isAll, pinOf, sentAs } from './targets.ts';
 

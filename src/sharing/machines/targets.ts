@@ -4,7 +4,7 @@
 // no other. Tiles have such targets, and a typed address gets one when a machine answers there.
 
 import { familyOf, formatIp, parseIp, withoutZone } from '../../net/address.ts';
-import type { Likeness } from '../machines/machine-ids.ts';
+import type { Likeness } from './machine-ids.ts';
 import { ALL_MACHINES } from './machine-messages.ts';
 
 export interface Named {

@@ -2,14 +2,14 @@
 // commands and pages read it, and hear of its changes.
 //
 // A machine is present while it answers. It is absent if the file of seen machines has it, and no present one stands
-// for it. `../machines/machine-ids.ts` has the rule for clones.
+// for it. `./machine-ids.ts` has the rule for clones.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Emitter } from '../../runtime/emitter.ts';
-import { absentIdOf } from '../machines/absent-id.ts';
-import { absentOf, type Likeness, MachineIds, pairUp } from '../machines/machine-ids.ts';
+import { absentIdOf } from './absent-id.ts';
+import { absentOf, type Likeness, MachineIds, pairUp } from './machine-ids.ts';
 import type { Hello, Identity } from './machine-messages.ts';
 import { cardAt, cardsOf } from './network-cards.ts';
 import type { SeenMachine, SeenMachines } from './seen-machines.ts';

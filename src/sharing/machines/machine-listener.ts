@@ -12,7 +12,7 @@ import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { PROTOCOL } from '../base/protocol.ts';
-import type { Knock, MachineDiscovery } from '../machines/meetings/meeting.ts';
+import { identityOf, keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './machine-datagrams.ts';
 import {
   type Ack,
   type Call,
@@ -25,8 +25,8 @@ import {
   type Refusal,
   TOKEN_BYTES,
 } from './machine-messages.ts';
+import type { Knock, MachineDiscovery } from './meetings/meeting.ts';
 import { ownCards } from './network-cards.ts';
-import { identityOf, keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import type { Named } from './targets.ts';
 
 /**

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { absentOf } from '../machines/machine-ids.ts';
+import { absentOf } from './machine-ids.ts';
 import { MAX_UNLABELLED, type SeenMachine, SeenMachines } from './seen-machines.ts';
 
 const seen = (name: string, host: string, more: Partial<SeenMachine> = {}): SeenMachine => ({

@@ -5,8 +5,8 @@ import { encode } from '../../bittorrent/bencode.ts';
 import { MAX_DATAGRAM_BYTES } from '../../cluster/transport/datagram-seal.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { PROTOCOL } from '../base/protocol.ts';
+import { OfferSeal } from './machine-datagrams.ts';
 import { decodeMessage, encodeMessage, type Invitation, MAX_TARGETS_BYTES } from './machine-messages.ts';
-import { OfferSeal } from './offer-datagrams.ts';
 
 const token = new Uint8Array(8).fill(8);
 const id = new Uint8Array(20).fill(20);

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { OfferSeal } from '../machines/machine-datagrams.ts';
 import { TOPIC } from '../machines/meetings/machine-notice.ts';
 import { trackerMeeting } from '../machines/meetings/tracker-meeting.ts';
-import { OfferSeal } from './offer-datagrams.ts';
 import type { Recipients } from './recipients.ts';
 import { SENDER, TestRoom } from './testing/test-room.ts';
 

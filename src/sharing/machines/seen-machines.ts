@@ -10,7 +10,7 @@ import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import type { Environment } from '../../runtime/scope.ts';
-import { absentOf, type Likeness } from '../machines/machine-ids.ts';
+import { absentOf, type Likeness } from './machine-ids.ts';
 import { TOKEN_BYTES } from './machine-messages.ts';
 import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { answersTo, hasSameLabels, isSameAddress, type Named, sentAs } from './targets.ts';

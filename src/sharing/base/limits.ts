@@ -17,7 +17,7 @@ export const PIECE_ACTIVE = 254;
 /** Largest byte for a missing piece, which is the number of connected peers that have it. */
 export const MAX_AVAILABILITY = 253;
 
-/** A target of sending, as `sending/targets.ts` describes it. An IP address may have a zone. */
+/** A target of sending, as `../machines/targets.ts` describes it. An IP address may have a zone. */
 export const TARGET_PATTERN = /^[\w.:%-]{1,100}(?:@[0-9a-f]{16}(?:-[0-9a-f]{8})?)?$/;
 
 /** Maximum number of ticks, or of dropped files, in the request of a preview. */

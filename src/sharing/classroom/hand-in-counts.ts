@@ -61,7 +61,7 @@ function reasonOf(state: keyof typeof REASONS, handIns: Answerer['handIns']): st
 
 /** By machine. */
 export function answersOf({ answerers }: Collection): ListedAnswer[] {
-  // Namesakes share their doubtful files.
+  // Namesakes share their ambiguous files.
   const handIns = new Set(answerers.flatMap((each) => each.handIns));
   return [...handIns].flatMap(({ from, isUnchanged = false, content }) => {
     if (!content) return [];

@@ -49,7 +49,7 @@ export interface Answerer {
   readonly logins: readonly Member[];
   readonly handIns: readonly HandIn[];
   /** Those of `handIns` that could also come from a namesake. */
-  readonly doubtful: readonly HandIn[];
+  readonly ambiguous: readonly HandIn[];
 }
 
 /** The answers to one hand-out. */
@@ -90,7 +90,7 @@ export function stateOf(answerer: Answerer, login?: string): { state: HandInStat
   // The file that has arrived may be only a draft, or one of several.
   if (!handIns.every(({ content }) => hasArrived(content!))) return { state: 'incomplete' };
   if (handIns.some(({ content }) => isIncomplete(content!))) return { state: 'incomplete' };
-  if (handIns.every((each) => answerer.doubtful.includes(each))) return { state: 'ambiguous' };
+  if (handIns.every((each) => answerer.ambiguous.includes(each))) return { state: 'ambiguous' };
   return { state: 'done', ...(handIns.every(({ isUnchanged }) => isUnchanged) && { isUnchanged: true }) };
 }
 
@@ -154,7 +154,7 @@ function answerersOf(expected: readonly Member[][], all: readonly HandIn[]): Ans
     name,
     logins,
     handIns: [] as HandIn[],
-    doubtful: [] as HandIn[],
+    ambiguous: [] as HandIn[],
   });
   const answerers = expected.map((logins) => answerer(logins[0].name, logins));
   for (const handIn of all) {
@@ -164,9 +164,9 @@ function answerersOf(expected: readonly Member[][], all: readonly HandIn[]): Ans
     const both = namesakes.filter((each) => own.includes(each));
     const senders = [both, own, namesakes].find(({ length }) => length > 0) ?? [answerer(handIn.from, [])];
     if (own.length + namesakes.length === 0) answerers.push(senders[0]);
-    for (const { handIns, doubtful } of senders) {
+    for (const { handIns, ambiguous } of senders) {
       handIns.push(handIn);
-      if (senders.length > 1) doubtful.push(handIn);
+      if (senders.length > 1) ambiguous.push(handIn);
     }
   }
   return answerers.sort((a, b) => compareNames(a.name, b.name));

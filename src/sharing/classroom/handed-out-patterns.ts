@@ -1,5 +1,5 @@
 // An ignore file that came with a hand-out says what its sender keeps back. So its patterns do not filter an answer to
-// that sender. In any doubt a pattern stays in force, because it may hide the user's own files.
+// that sender. If that is uncertain, a pattern stays in force, because it may hide the user's own files.
 
 import type { IgnoreFile } from '../../peer/disk/tree/source.ts';
 import type { Clock } from '../../runtime/clock.ts';

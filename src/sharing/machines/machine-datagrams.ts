@@ -10,7 +10,7 @@ const PORT_DISTANCE = 2;
 const HIGHEST_PORT = 65_535;
 
 /** Returns the group in which senders call for machines, given that of the tracker: 239.255.77.69:6971 by default. */
-export function offerGroup({ host, port }: PeerEndpoint): PeerEndpoint {
+export function callGroup({ host, port }: PeerEndpoint): PeerEndpoint {
   return { host, port: port + PORT_DISTANCE > HIGHEST_PORT ? port - PORT_DISTANCE : port + PORT_DISTANCE };
 }
 
@@ -23,7 +23,7 @@ export function keyMarkOf(key: MemberKey, instance: Uint8Array): Buffer {
 }
 
 /** Encrypts and authenticates messages with the cluster's key. Without a key they are plain, and prove nothing. */
-export class OfferSeal {
+export class MessageSeal {
   readonly #seal: DatagramSeal;
 
   constructor(key: MemberKey | null) {

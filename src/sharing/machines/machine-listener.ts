@@ -12,7 +12,7 @@ import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { PROTOCOL } from '../base/protocol.ts';
-import { identityOf, keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './machine-datagrams.ts';
+import { callGroup, identityOf, keyMarkOf, MACHINE_PORT, MessageSeal } from './machine-datagrams.ts';
 import {
   type Ack,
   type Call,
@@ -30,7 +30,7 @@ import { ownCards } from './network-cards.ts';
 import type { Named } from './targets.ts';
 
 /**
- * Calls and introductions that are answered per second. Their sources can be forged, and a hello is longer than a call.
+ * Calls and meetings that are answered per second. Their sources can be forged, and a hello is longer than a call.
  */
 const ANSWERS = { total: 200, periodMs: 1_000 };
 /** Seekers and their hosts that are remembered. */
@@ -49,7 +49,7 @@ export interface OwnMachine extends Named {
   readonly folder: string;
 }
 
-export interface OfferListenerOptions {
+export interface MachineListenerOptions {
   /** It listens until this closes. */
   readonly scope: Scope;
   readonly discovery: MachineDiscovery;
@@ -63,27 +63,27 @@ export interface OfferListenerOptions {
   readonly onCall?: (run: Uint8Array, host: string) => void;
 }
 
-export class OfferListener {
+export class MachineListener {
   readonly #identity: Identity;
   /** The other fields of a hello that never change. */
   readonly #about: Omit<Hello, 'kind' | 'run' | 'addresses' | 'machine' | 'instance' | 'name' | 'labels'>;
-  readonly #options: OfferListenerOptions;
+  readonly #options: MachineListenerOptions;
   readonly #network: Network;
-  readonly #seal: OfferSeal;
-  readonly #plain = new OfferSeal(null);
+  readonly #seal: MessageSeal;
+  readonly #plain = new MessageSeal(null);
   /** The last message to each mailbox. */
   readonly #replies = new RecentMap<string, { kind: 'knock' | 'hello'; atMs: number }>(MAX_SEEKERS);
   /** By the `run` of each seeker, which calls the group from another port than its mailbox. */
   readonly #greetedAtMs = new RecentMap<string, number>(MAX_SEEKERS);
   /** The hosts that a meeting has named. */
-  readonly #introduced = new RecentMap<string, true>(MAX_SEEKERS);
+  readonly #fromMeetings = new RecentMap<string, true>(MAX_SEEKERS);
   readonly #answers: Quota;
   /** A laptop on Wi-Fi names the card of its cable too, so that senders recognize it. That of a dock has gone by then. */
   readonly #usedMacs = new RecentMap<string, true>(MAX_CARDS);
   #installedMacs: readonly string[] | undefined;
   #mailbox: RequestSocket | undefined;
 
-  constructor(options: OfferListenerOptions) {
+  constructor(options: MachineListenerOptions) {
     this.#options = options;
     this.#answers = new Quota(ANSWERS, options.scope.clock);
     this.#network = options.discovery.network;
@@ -101,7 +101,7 @@ export class OfferListener {
       member: member === undefined ? undefined : Buffer.from(member, 'hex'),
       port,
     };
-    this.#seal = new OfferSeal(key);
+    this.#seal = new MessageSeal(key);
   }
 
   get named(): Named {
@@ -121,7 +121,7 @@ export class OfferListener {
     });
     this.#mailbox = mailbox;
     scope.defer(() => mailbox.close());
-    const group = network.joinGroup(offerGroup(network.settings.group), (bytes, from) =>
+    const group = network.joinGroup(callGroup(network.settings.group), (bytes, from) =>
       this.#receive(bytes, from, false),
     );
     scope.defer(() => group.close());
@@ -140,7 +140,7 @@ export class OfferListener {
 
   /** The mailbox listens on all addresses, but the internet may use it only through this peer's tracker. */
   #isNear(host: string): boolean {
-    if (this.#introduced.has(host) || this.#network.isOnLink(host)) return true;
+    if (this.#fromMeetings.has(host) || this.#network.isOnLink(host)) return true;
     return this.#network.settings.interfaces === undefined && addressKind(host) !== 'public';
   }
 
@@ -174,7 +174,7 @@ export class OfferListener {
   }
 
   #meet(seeker: PeerEndpoint, isMissed = false): Knock {
-    this.#introduced.set(seeker.host, true);
+    this.#fromMeetings.set(seeker.host, true);
     const { kind, atMs } = this.#lastReplyTo(seeker);
     const isRecent = this.#since(atMs) < IN_TOUCH_MS;
     if ((isRecent && kind === 'hello' && !isMissed) || !this.#knock(seeker)) return 'none';

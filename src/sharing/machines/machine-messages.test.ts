@@ -5,7 +5,7 @@ import { encode } from '../../bittorrent/bencode.ts';
 import { MAX_DATAGRAM_BYTES } from '../../cluster/transport/datagram-seal.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { PROTOCOL } from '../base/protocol.ts';
-import { OfferSeal } from './machine-datagrams.ts';
+import { MessageSeal } from './machine-datagrams.ts';
 import { decodeMessage, encodeMessage, type Invitation, MAX_TARGETS_BYTES } from './machine-messages.ts';
 
 const token = new Uint8Array(8).fill(8);
@@ -34,10 +34,10 @@ test('ignores other protocols and anything malformed', () => {
 
 test('only a holder of the key can seal an invitation that others with the key open', () => {
   const key = generateMemberKey();
-  const receiver = new OfferSeal(key);
-  assert.deepEqual(receiver.open(new OfferSeal(key).seal(invitation)), invitation);
-  assert.equal(receiver.open(new OfferSeal(null).seal(invitation)), undefined);
-  assert.equal(receiver.open(new OfferSeal(generateMemberKey()).seal(invitation)), undefined);
+  const receiver = new MessageSeal(key);
+  assert.deepEqual(receiver.open(new MessageSeal(key).seal(invitation)), invitation);
+  assert.equal(receiver.open(new MessageSeal(null).seal(invitation)), undefined);
+  assert.equal(receiver.open(new MessageSeal(generateMemberKey()).seal(invitation)), undefined);
 });
 
 test('the longest hello and the longest invitation fit into a sealed datagram', () => {
@@ -50,8 +50,8 @@ test('the longest hello and the longest invitation fit into a sealed datagram', 
     { kind: 'hello', ...from, labels: many, addresses: many, version: long, hasKey: true },
     { ...invitation, from: long, to: [half, half], isPublic: true, instance: token },
   ] as const) {
-    const sealed = new OfferSeal(key).seal(message);
+    const sealed = new MessageSeal(key).seal(message);
     assert.ok(sealed.length <= MAX_DATAGRAM_BYTES, `${sealed.length} bytes`);
-    assert.equal(new OfferSeal(key).open(sealed)?.kind, message.kind);
+    assert.equal(new MessageSeal(key).open(sealed)?.kind, message.kind);
   }
 });

@@ -8,7 +8,7 @@ import type { Sockets } from '../../peer/discovery/network/network.ts';
 import type { RequestSocket } from '../../peer/discovery/network/request-socket.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './machine-datagrams.ts';
+import { callGroup, keyMarkOf, MACHINE_PORT, MessageSeal } from './machine-datagrams.ts';
 import { MAX_MACHINES } from './machine-ids.ts';
 import { type Ack, type Hello, type Invitation, TOKEN_BYTES } from './machine-messages.ts';
 import { type KnownMachine, MachineTable, type MachineTableOptions } from './machine-table.ts';
@@ -29,7 +29,7 @@ const ROUNDS = 8;
 const LEAST_ROUNDS = 5;
 /** A mailbox that has not answered for this long is no longer called. */
 const FORGOTTEN_MS = 120_000;
-/** Calls per tick in answer to knocks and introductions, whose sources can be forged. */
+/** Calls per tick in answer to knocks and meetings, whose sources can be forged. */
 const MAX_MET = 1_000;
 
 export interface MachineSearchOptions extends Pick<MachineTableOptions, 'tracker'> {
@@ -56,13 +56,13 @@ export class MachineSearch {
   readonly #options: MachineSearchOptions;
   readonly #scope: Scope;
   readonly #events: SearchEvents;
-  readonly #seal: OfferSeal;
-  readonly #plain = new OfferSeal(null);
+  readonly #seal: MessageSeal;
+  readonly #plain = new MessageSeal(null);
   readonly #run: Uint8Array;
   readonly #group: PeerEndpoint;
   readonly #sockets: Sockets<RequestSocket>;
   /** The mailboxes that have answered lately, and are called again. */
-  readonly #regulars = new RecentMap<string, { mailbox: PeerEndpoint; heardAtMs: number }>(MAX_MACHINES);
+  readonly #regulars = new RecentMap<string, { mailbox: PeerEndpoint; answeredAtMs: number }>(MAX_MACHINES);
   /** The mailboxes that were called in this round or tick. */
   readonly #met = new Set<string>();
   /** The mailboxes that have sent a hello in this search. */
@@ -86,14 +86,14 @@ export class MachineSearch {
     this.#scope = options.scope;
     this.#run = options.scope.random.bytes(TOKEN_BYTES);
     this.#events = events;
-    this.#seal = new OfferSeal(options.key);
+    this.#seal = new MessageSeal(options.key);
     const { network } = options.discovery;
     const { scope, key, seenFile, tracker } = options;
     const circle = circleOf(network.settings.group, key);
     const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circle, scope);
     this.table = new MachineTable({ clock: scope.clock, network, seen, tracker, hasKey: key !== null });
     scope.defer(() => this.table.save());
-    this.#group = offerGroup(network.settings.group);
+    this.#group = callGroup(network.settings.group);
     this.#sockets = network.askGroup(this.#group.host, (...received) => this.#receive(...received));
     this.#scope.defer(() => this.#sockets.close());
   }
@@ -104,7 +104,7 @@ export class MachineSearch {
     const mailbox = await network.openMailbox(0, (...received) => this.#receive(...received));
     this.#mailbox = mailbox;
     this.#scope.defer(() => mailbox.close());
-    this.#seekings = meetings.map((meeting) => meeting.seek(mailbox.port, (machine) => this.#heardOf(machine)));
+    this.#seekings = meetings.map((meeting) => meeting.seek(mailbox.port, (machine) => this.#discovered(machine)));
     this.#scope.defer(() => this.rest());
     // Without IPv4 there is no group, and the other ways remain.
     await this.#sockets.refresh();
@@ -126,7 +126,7 @@ export class MachineSearch {
   }
 
   /** True once all members of the roster have answered, and nobody else has shown up after a repeated question. */
-  get hasHeardRoster(): boolean {
+  get hasRosterAnswered(): boolean {
     if (this.#rounds < 2 || this.#awaited.size > 0) return false;
     return this.#seekings.some(({ coverage }) => coverage === 'complete');
   }
@@ -164,10 +164,10 @@ export class MachineSearch {
     const isDue = ticks % EVERY_TICKS === 0;
     const isEager = ticks < EAGER_TICKS;
     if (isDue || isEager) this.callAt(addresses);
-    this.callDoubted();
+    this.callUnverified();
     if (!isDue && (!isEager || this.#isCovered)) return;
-    for (const [name, { mailbox, heardAtMs }] of this.#regulars) {
-      if (this.#scope.clock.now() - heardAtMs > FORGOTTEN_MS) this.#regulars.delete(name);
+    for (const [name, { mailbox, answeredAtMs }] of this.#regulars) {
+      if (this.#scope.clock.now() - answeredAtMs > FORGOTTEN_MS) this.#regulars.delete(name);
       else if (isDue || !this.#greeters.has(name)) this.#meet(mailbox);
     }
     if (isEager) for (const mailbox of this.#awaited.values()) this.#meet(mailbox);
@@ -189,9 +189,9 @@ export class MachineSearch {
     this.#toGroup(this.#call(true));
   }
 
-  /** See `MachineTable.doubt`. */
-  callDoubted(): void {
-    for (const { contact } of this.table.doubted) this.#mailbox?.send(this.#call(), contact!.mailbox);
+  /** See `MachineTable.markUnverified`. */
+  callUnverified(): void {
+    for (const { contact } of this.table.unverified) this.#mailbox?.send(this.#call(), contact!.mailbox);
   }
 
   /** Lets the next tick begin a new search. */
@@ -256,7 +256,7 @@ export class MachineSearch {
     const opened = this.#seal.open(datagram);
     const message = opened ?? (this.#options.key === null ? undefined : this.#plain.open(datagram));
     if (message?.kind === 'knock' && socket !== this.#mailbox) this.#inGroup.set(from.host, true);
-    if (message?.kind === 'knock') this.#heardOf(from, true);
+    if (message?.kind === 'knock') this.#discovered(from, true);
     else if (message?.kind === 'hello') {
       this.#greeted(message, from, opened !== undefined && message.hasKey === (this.#options.key !== null));
     } else if (opened?.kind === 'ack') {
@@ -266,7 +266,7 @@ export class MachineSearch {
     }
   }
 
-  #heardOf(mailbox: PeerEndpoint, hasKnocked = false): void {
+  #discovered(mailbox: PeerEndpoint, hasKnocked = false): void {
     const name = formatEndpoint(mailbox);
     // A machine ignores its own calls.
     const isOwn = this.#options.discovery.network.isOwnAddress(mailbox.host);
@@ -293,7 +293,7 @@ export class MachineSearch {
     if (!machine) return;
     // Strangers must not push out the machines that have the key.
     const hasRoom = accepts || this.#regulars.size < MAX_MACHINES;
-    if (hasRoom) this.#regulars.set(name, { mailbox, heardAtMs: clock.now() });
+    if (hasRoom) this.#regulars.set(name, { mailbox, answeredAtMs: clock.now() });
     if (machine === before) return;
     logger.debug({ machine: hello.name, host: mailbox.host, accepts }, 'found a machine');
     if (!accepts) return;
@@ -304,6 +304,6 @@ export class MachineSearch {
   /** A second clone behind one address looks like a restart of the first, until the first answers again. */
   #checkRestart(former: PeerEndpoint, present: PeerEndpoint): void {
     if (former.host !== present.host || former.port === present.port) return;
-    if (this.#greeters.delete(formatEndpoint(former))) this.#heardOf(former);
+    if (this.#greeters.delete(formatEndpoint(former))) this.#discovered(former);
   }
 }

@@ -1,5 +1,5 @@
 // The one table of the machines that this peer can send to. The search writes hellos and reports into it. Deliveries,
-// commands and pages read it, and hear of its changes.
+// commands and pages read it, and are notified of its changes.
 //
 // A machine is present while it answers. It is absent if the file of seen machines has it, and no present one stands
 // for it. `./machine-ids.ts` has the rule for clones.
@@ -54,8 +54,8 @@ interface Row {
   machine: KnownMachine;
   greetedAtMs: number;
   presentUntilMs: number;
-  /** True from `doubt` until its next hello. */
-  isDoubted?: boolean;
+  /** True from `markUnverified` until its next hello. */
+  isUnverified?: boolean;
 }
 
 export class MachineTable {
@@ -67,9 +67,9 @@ export class MachineTable {
   readonly #refusing = { ids: new MachineIds(), rows: new Map<string, Row>() };
   /** The file, as of the last `recall`. */
   #remembered: readonly SeenMachine[] = [];
-  /** The identities that the user has forgotten, as of the last look at the file. */
+  /** The identities that the user has forgotten, as of the last read of the file. */
   #forgotten = new Set<string>();
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
+  #forgottenReadAtMs = Number.NEGATIVE_INFINITY;
   /** What the file still lacks, by id. */
   readonly #unsaved = new Map<string, KnownMachine>();
   #savedAtMs = Number.NEGATIVE_INFINITY;
@@ -98,15 +98,15 @@ export class MachineTable {
   }
 
   /** The present machines that must show that they still have their addresses. */
-  get doubted(): KnownMachine[] {
-    return [...this.#accepting.rows.values()].filter(({ isDoubted }) => isDoubted).map(({ machine }) => machine);
+  get unverified(): KnownMachine[] {
+    return [...this.#accepting.rows.values()].filter(({ isUnverified }) => isUnverified).map(({ machine }) => machine);
   }
 
   /** A row lasts for seconds after its machine has left an address. Its next hello then counts as a change. */
-  doubt(target: string): void {
+  markUnverified(target: string): void {
     for (const row of this.#accepting.rows.values()) {
       const isFresh = this.#options.clock.now() - row.greetedAtMs < FRESH_MS;
-      if (!isFresh && this.includes(row.machine, target)) row.isDoubted = true;
+      if (!isFresh && this.includes(row.machine, target)) row.isUnverified = true;
     }
   }
 
@@ -191,7 +191,7 @@ export class MachineTable {
     if (isElsewhere && nowMs - row.greetedAtMs < PRESENT_MS / 2) return undefined;
     const contact = { hello, mailbox };
     const times = { greetedAtMs: nowMs, presentUntilMs: nowMs + PRESENT_MS };
-    if (before && !row.isDoubted && isDeepStrictEqual(before.contact, contact)) {
+    if (before && !row.isUnverified && isDeepStrictEqual(before.contact, contact)) {
       rows.set(id, { machine: before, ...times });
       return { before, machine: before };
     }
@@ -230,7 +230,7 @@ export class MachineTable {
   expire(isAhead = false): void {
     const { clock, tracker } = this.#options;
     if (!isAhead && clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
-    if (clock.now() - this.#lookedAtMs >= SAVE_MS) this.#readForgotten();
+    if (clock.now() - this.#forgottenReadAtMs >= SAVE_MS) this.#readForgotten();
     this.#removeSilent();
     if (isAhead) for (const id of this.#unsaved.keys()) if (!this.get(id)) this.#unsaved.delete(id);
     for (const [id, row] of this.#accepting.rows) {
@@ -269,7 +269,7 @@ export class MachineTable {
   }
 
   #readForgotten(): void {
-    this.#lookedAtMs = this.#options.clock.now();
+    this.#forgottenReadAtMs = this.#options.clock.now();
     const forgotten = this.#options.seen?.readForgotten() ?? new Set<string>();
     // These count again, although the file does not say so yet.
     for (const { machine } of this.#unsaved.values()) forgotten.delete(machine);

@@ -36,14 +36,14 @@ export class AddressPins {
 
   /** Call this when a run begins. Only an answer from then on shows who has an address. */
   begin(table: MachineTable): void {
-    for (const [address, pins] of this.#pins) if (pins.length === 0) table.doubt(address);
+    for (const [address, pins] of this.#pins) if (pins.length === 0) table.markUnverified(address);
   }
 
   /** Pins the addresses of a present machine, unless they belong to another one. */
   pinPresent(table: MachineTable, machine: KnownMachine): void {
     for (const [address, pins] of this.#pins) {
       if (!table.includes(machine, address) || this.includes(table, machine, address)) continue;
-      if (table.doubted.includes(machine)) continue;
+      if (table.unverified.includes(machine)) continue;
       const runsBeside = (other: KnownMachine) =>
         (isSameComputer(other, machine) || isOtherLogin(machine, other)) && this.includes(table, other, address);
       if (pins.length === 0 || table.present.some(runsBeside)) this.#pin(address, machine);

@@ -119,7 +119,7 @@ async function update(peer: SendingPeer, entry: PlacedEntry, arrival: Arrival): 
   return { action: 'update', content, replacedKey };
 }
 
-/** Both users hear of a download that had files. @returns the remark for the sender */
+/** Both users are told of a download that had files. @returns the remark for the sender */
 async function discard({ paths, scope }: SendingPeer, obsolete: readonly PeerContent[]): Promise<string | undefined> {
   const copy = obsolete.find(({ savedAs, sharedPath }) => savedAs !== undefined && sharedPath === undefined);
   for (const { sha1 } of obsolete) await paths.discard(sha1);

@@ -8,7 +8,7 @@ import { Network } from '../../peer/discovery/network/network.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { HOST, Room } from '../items/testing/room.ts';
-import { OfferListener } from '../machines/machine-listener.ts';
+import { MachineListener } from '../machines/machine-listener.ts';
 import { ContentOffers } from './content-offers.ts';
 import { acceptNext, rowOf } from './testing/offer-steps.ts';
 
@@ -64,7 +64,7 @@ test('the list waits longer for a first machine, and a stall does not use up its
   const listed = offers.machines();
   await clock.advance(1_800);
   const machine = { name: 'pc-7', labels: [], folder: 'data' };
-  const listener = new OfferListener({ ...common, port: 2, machine, onInvitation: () => {} });
+  const listener = new MachineListener({ ...common, port: 2, machine, onInvitation: () => {} });
   await listener.listen();
   clock.tick(3_000);
   await waitFor('the answer', async () => (await offers.machines()).length > 0);

@@ -179,7 +179,7 @@ export class ContentOffers {
     this.search();
     this.#search.callAt(targets.filter(isAddress));
     recipients.beginRun(this.#search, content.hasLongList);
-    this.#search.callDoubted();
+    this.#search.callUnverified();
     this.#announce(offered, true);
   }
 
@@ -324,7 +324,7 @@ export class ContentOffers {
     if (!offered.recipients.needsOffers(machine.id)) return;
     const mayBeAmbiguous = offered.recipients.mayBeAmbiguous(machine);
     // Its next hello decides whether a target means it.
-    if ((mayBeAmbiguous || offered.recipients.isPinning) && this.table.doubted.includes(machine)) return;
+    if ((mayBeAmbiguous || offered.recipients.isPinning) && this.table.unverified.includes(machine)) return;
     const logins = offered.logins.get(machine.id);
     if (logins !== 'known' && mayBeAmbiguous) {
       offered.logins.set(machine.id, 'awaited');
@@ -346,7 +346,7 @@ export class ContentOffers {
   async #sendAfterSearch({ id, host }: KnownMachine, offered: Offered): Promise<void> {
     for (let ms = 0; ms < ANSWERED_MS + this.#search.slownessMsAt(host); ms += LOGINS_STEP_MS) {
       await this.#scope.sleep(LOGINS_STEP_MS);
-      if (this.#search.hasHeardRoster) break;
+      if (this.#search.hasRosterAnswered) break;
     }
     offered.logins.set(id, 'known');
     const machine = this.table.get(id);
@@ -397,7 +397,7 @@ export class ContentOffers {
     const unfinishedBefore = offered.recipients.unfinished;
     const { judge = (same) => same } = offered.content;
     const machine = this.table.withProcess(report);
-    const id = offered.recipients.heard(judge(report, machine), host, code);
+    const id = offered.recipients.receive(judge(report, machine), host, code);
     if (id === undefined) return false;
     const { unfinished } = offered.recipients;
     if (unfinished > unfinishedBefore) offered.content.expect?.(unfinished);

@@ -71,7 +71,7 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   if (same) obsolete.push(same);
   if (entry) return await updateOf(entry, arrival, obsolete);
   const place = { folder: options.folder, savedAs: visibleName(wanted.name) };
-  const found = await lookAtName(peer, arrival, obsolete);
+  const found = await inspectName(peer, arrival, obsolete);
   if (found === 'files') return { action: 'update', entry: peer.paths.at(place), obsolete };
   // An earlier run has begun this very download, which keeps its entry.
   const isRepeated =
@@ -280,7 +280,7 @@ function givesWay(same: PeerContent, own: readonly PeerContent[], folder: string
  * cannot, and a public download does so only beside another download.
  * @throws {OfferError} NAME_TAKEN
  */
-async function lookAtName(
+async function inspectName(
   peer: SendingPeer,
   arrival: Arrival,
   obsolete: readonly PeerContent[],

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { OfferSeal } from '../machines/machine-datagrams.ts';
+import { MessageSeal } from '../machines/machine-datagrams.ts';
 import { TOPIC } from '../machines/meetings/machine-notice.ts';
 import { trackerMeeting } from '../machines/meetings/tracker-meeting.ts';
 import type { Recipients } from './recipients.ts';
@@ -53,14 +53,14 @@ test("a `get`, a machine with another key and the sender's own peer do not delay
 });
 
 const OBSTACLES: Record<string, (room: TestRoom) => void> = {
-  'hears no multicast': ({ lan }) => {
+  'receives no multicast': ({ lan }) => {
     lan.holds = (_, to) => (to === SECOND ? undefined : 0);
   },
   'loses its unicast': (room) => {
     room.losesUnicast = (from) => from === SECOND;
   },
   'loses only its sealed hellos': (room) => {
-    room.losesUnicast = (from, datagram) => from === SECOND && new OfferSeal(room.key).open(datagram) !== undefined;
+    room.losesUnicast = (from, datagram) => from === SECOND && new MessageSeal(room.key).open(datagram) !== undefined;
   },
 };
 for (const [obstacle, begin] of Object.entries(OBSTACLES)) {
@@ -131,7 +131,7 @@ test('the group gets only calls', async (t) => {
   const room = await roomOf(t, 3);
   (await room.sender()).offer('all');
   await room.lan.pass(10_000);
-  const kinds = room.toGroup.map((datagram) => new OfferSeal(null).open(datagram)?.kind);
+  const kinds = room.toGroup.map((datagram) => new MessageSeal(null).open(datagram)?.kind);
   assert.deepEqual(new Set(kinds), new Set(['call']));
 });
 

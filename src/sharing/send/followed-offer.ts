@@ -9,7 +9,7 @@ import type { Offer } from './offer-messages.ts';
 import { NOTHING, progressOf, type ReportedProgress } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
-/** A follower hears of a version within a second or two. After this time, the offer is of another publisher. */
+/** A follower learns of a version within a second or two. After this time, the offer is of another publisher. */
 const HEAD_START_MS = 5_000;
 
 /** Returns the key that an offer asks to follow; undefined for other offers. */

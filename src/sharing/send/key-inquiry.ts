@@ -38,7 +38,7 @@ export class KeyInquiry {
     }
   }
 
-  heard(answer: Uint8Array): void {
+  receive(answer: Uint8Array): void {
     const proven = this.#open?.question.provenBy(answer);
     if (!proven) return;
     this.#open!.resolve(proven);

@@ -38,7 +38,7 @@ export class OneLogin {
     const { present } = table;
     for (const target of to) {
       const named = present.filter((each) => table.includes(each, target) && mayMeanOtherLogin(each, target));
-      if (named.length > 1) table.doubt(target);
+      if (named.length > 1) table.markUnverified(target);
     }
   }
 
@@ -55,7 +55,7 @@ export class OneLogin {
     if (hasReported(this.#lines.get(machine.id))) return;
     for (const target of targetsOf(machine).filter((each) => mayMeanOtherLogin(machine, each))) {
       const others = table.present.filter((each) => isOtherLogin(machine, each) && targetsOf(each).includes(target));
-      const logins = [machine, ...others].filter((each) => !table.doubted.includes(each));
+      const logins = [machine, ...others].filter((each) => !table.unverified.includes(each));
       if (logins.length < 2) continue;
       this.refused.set(target, chooseAmong(logins));
       this.#takeAway(target, () => true);

@@ -32,7 +32,7 @@ export function progressOf(content: PeerContent, mode: DeliveryMode = 'plain'): 
     const reason = 'the files have arrived, but not their links, empty folders, modes and times';
     return { state: 'paused', bytesDone, bytesPerSecond, reason };
   }
-  // The average speed falls for some seconds more, which nobody needs to hear.
+  // The average speed falls for some seconds more, which nobody needs to know.
   if (content.state === 'seeding')
     return { state: 'done', bytesDone: content.size ?? bytesDone, bytesPerSecond: 0, reason };
   if (content.state === 'paused') return { state: 'paused', bytesDone, bytesPerSecond, reason };
@@ -45,7 +45,7 @@ function stallOf({ download, sent, stall }: PeerContent): Partial<ReportedProgre
   return stall ? { stallCode: stall.code, reason: stall.message } : { isProgressing: true };
 }
 
-/** Returns what a complete content has become on this disk. @param update undefined if it is no news */
+/** Returns what a complete content has become on this disk. @param update undefined if an earlier run has reported it */
 export function outcomeOf(content: PeerContent, update: UpdateStatus | undefined): Partial<Report> {
   const { kept, replaced } = update ?? {};
   return {

@@ -8,7 +8,7 @@ import { codeOf } from '../../runtime/coded-error.ts';
 import type { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
-import type { OfferListener } from '../machines/machine-listener.ts';
+import type { MachineListener } from '../machines/machine-listener.ts';
 import { type AskAboutKeys, receive, recognize, type StartedArrival } from './arrival.ts';
 import type { OfferChannel } from './channel/offer-channel.ts';
 import type { Arrival } from './content-access.ts';
@@ -104,7 +104,7 @@ const DISPLACED: ReportedProgress = {
 /** What all offers to one peer share. */
 export interface Reception extends ReceivingOptions {
   readonly scope: Scope;
-  readonly listener: OfferListener;
+  readonly listener: MachineListener;
   /** By the offered name, so that two offers never both find it free. */
   readonly arrivals: KeyedQueue<string>;
   readonly isOfferedPrivately: (sha1: string) => boolean;
@@ -142,7 +142,7 @@ export class ReceivedOffer {
   offer: Offer;
   /** A broken channel is replaced by the next one. */
   channel: OfferChannel;
-  heardAtMs = Number.NEGATIVE_INFINITY;
+  receivedAtMs = Number.NEGATIVE_INFINITY;
   readonly #reception: Reception;
   readonly #scope: Scope;
   /** The targets that include this machine. */
@@ -153,9 +153,9 @@ export class ReceivedOffer {
   #acceptedChannel: OfferChannel | undefined;
   /** The download folder, if the user has chosen one. */
   #chosen: string | undefined;
-  /** True if an update was under way in this run. What an earlier run has replaced is no news. */
+  /** True if an update was under way in this run. What an earlier run has replaced is not reported again. */
   #hasUpdated = false;
-  #lastLook = { isCorrection: false, atMs: Number.NEGATIVE_INFINITY };
+  #lastCheck = { isCorrection: false, atMs: Number.NEGATIVE_INFINITY };
   /** The content whose changes are reported. */
   #watched: { readonly content: PeerContent; readonly end: () => void } | undefined;
 
@@ -198,9 +198,9 @@ export class ReceivedOffer {
   }
 
   /** Takes the offer, and each repetition of it. @param names its targets that include this machine */
-  heard(offer: Offer, names: readonly string[], channel: OfferChannel): void {
+  receive(offer: Offer, names: readonly string[], channel: OfferChannel): void {
     if (offer.answer) {
-      this.#inquiry.heard(offer.answer);
+      this.#inquiry.receive(offer.answer);
       return;
     }
     if (isLater(offer, this.offer)) this.offer = offer;
@@ -273,7 +273,7 @@ export class ReceivedOffer {
   }
 
   get #isExpired(): boolean {
-    return this.#scope.clock.now() - this.heardAtMs >= EXPIRED_MS;
+    return this.#scope.clock.now() - this.receivedAtMs >= EXPIRED_MS;
   }
 
   /** The offered content, if the peer has it anywhere and the sender may know that. */
@@ -300,8 +300,8 @@ export class ReceivedOffer {
 
   get #isCorrection(): boolean {
     const atMs = this.#scope.clock.now();
-    if (atMs - this.#lastLook.atMs >= FRESH_MS) this.#lastLook = { isCorrection: this.#findsEarlier(), atMs };
-    return this.#lastLook.isCorrection;
+    if (atMs - this.#lastCheck.atMs >= FRESH_MS) this.#lastCheck = { isCorrection: this.#findsEarlier(), atMs };
+    return this.#lastCheck.isCorrection;
   }
 
   #findsEarlier(): boolean {
@@ -354,15 +354,15 @@ export class ReceivedOffer {
   }
 
   #consider(): void {
-    const isNews = this.#isExpired;
-    this.heardAtMs = this.#scope.clock.now();
+    const hasReturned = this.#isExpired;
+    this.receivedAtMs = this.#scope.clock.now();
     const state = this.#state;
     if (state.name === 'new') {
       const earlier = this.#reception.key === null ? this.#acceptedTry() : undefined;
       if (earlier) this.acceptUnattended(earlier.#chosen);
       else if (this.#reception.key === null) this.#considerStranger();
       else this.acceptUnattended();
-    } else if (isNews && this.waitsForUser) this.#reception.onOffer?.(this.shown);
+    } else if (hasReturned && this.waitsForUser) this.#reception.onOffer?.(this.shown);
   }
 
   /** Returns an earlier try of the same command if the user has accepted it, and it is still incomplete. */
@@ -426,7 +426,7 @@ export class ReceivedOffer {
     );
   }
 
-  /** A refused version leaves the list before the sender hears of it. It has written nothing to the user's path. */
+  /** A refused version leaves the list before the sender learns of it. It has written nothing to the user's path. */
   #dropIfRefused(): void {
     const content = this.#accepted?.entryId === undefined ? undefined : this.#listed;
     if (!content?.place || content.state !== 'paused') return;

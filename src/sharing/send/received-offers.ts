@@ -7,7 +7,7 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { OfferListener, type OfferListenerOptions } from '../machines/machine-listener.ts';
+import { MachineListener, type MachineListenerOptions } from '../machines/machine-listener.ts';
 import type { ForeignOffer, Invitation } from '../machines/machine-messages.ts';
 import { ForeignOffers } from '../machines/other-protocol.ts';
 import { answersTo, isAddress } from '../machines/targets.ts';
@@ -47,7 +47,7 @@ export interface ReceivedOffersOptions
   extends ReceivingOptions,
     Pick<OfferChannelOptions, 'downloads' | 'exclusively'>,
     Pick<ChannelReceiverOptions, 'onCode'>,
-    Pick<OfferListenerOptions, 'machine' | 'named'> {}
+    Pick<MachineListenerOptions, 'machine' | 'named'> {}
 
 /**
  * Receives the offers of other machines. Offers of senders with the key are accepted immediately, others wait for the user.
@@ -57,7 +57,7 @@ export class ReceivedOffers {
   readonly #options: ReceivedOffersOptions;
   readonly #scope: Scope;
   readonly #reception: Reception;
-  readonly #listener: OfferListener;
+  readonly #listener: MachineListener;
   readonly #invitations: ChannelReceiver;
   readonly #foreign: ForeignOffers;
   readonly #offers = new Map<string, ReceivedOffer>();
@@ -79,13 +79,13 @@ export class ReceivedOffers {
     const { peer } = options;
     const scope = peer.scope.child();
     this.#scope = scope;
-    this.#listener = new OfferListener({
+    this.#listener = new MachineListener({
       ...options,
       scope,
       discovery: peer.machineDiscovery,
       port: peer.port,
       onInvitation: (...invitation) => this.#invited(...invitation),
-      onCall: (...call) => this.#addresses.heard(...call),
+      onCall: (...call) => this.#addresses.noteCall(...call),
     });
     this.#foreign = new ForeignOffers(scope);
     const isOfferedPrivately = (sha1: string) =>
@@ -153,7 +153,7 @@ export class ReceivedOffers {
     const why = NOT_IN_BULK[received.mode];
     if (why) throw new OfferError('NOT_IN_BULK', `${why}, so it must be accepted by itself`);
     const recent = [...this.#offers.values()].filter(
-      ({ decision, heardAtMs }) => decision !== 'declined' && this.#scope.clock.now() - heardAtMs < NAMESAKE_MS,
+      ({ decision, receivedAtMs }) => decision !== 'declined' && this.#scope.clock.now() - receivedAtMs < NAMESAKE_MS,
     );
     const sender = ({ offer, channel }: ReceivedOffer) => ({
       from: offer.from,
@@ -175,7 +175,7 @@ export class ReceivedOffers {
   #offered(offer: Offer, channel: OfferChannel): void {
     const names = this.#namesIn(offer);
     if (names.length === 0 || (offer.mode === 'follow' && channel.isPrivate)) return;
-    this.#find(offer, channel)?.heard(offer, names, channel);
+    this.#find(offer, channel)?.receive(offer, names, channel);
   }
 
   /** Returns the targets that include this machine. A sender names an address only to the machine that has it. */
@@ -219,22 +219,22 @@ export class ReceivedOffers {
  * ignore new ones.
  * @returns false if there is no room for another offer
  */
-export function makeRoom<Heard extends Pick<ReceivedOffer, 'decision' | 'heardAtMs'>>(
-  offers: Map<string, Heard>,
+export function makeRoom<Received extends Pick<ReceivedOffer, 'decision' | 'receivedAtMs'>>(
+  offers: Map<string, Received>,
   nowMs: number,
-  onForgotten?: (offer: Heard) => void,
+  onForgotten?: (offer: Received) => void,
 ): boolean {
   const all = [...offers];
   const undecided = all.filter(([, { decision }]) => decision === 'none');
   if (undecided.length < MAX_UNDECIDED && all.length < MAX_OFFERS) return true;
   const crowd = undecided.length >= MAX_UNDECIDED ? undecided : all;
-  const silent = crowd.find(([, { heardAtMs }]) => nowMs - heardAtMs > EXPIRED_MS);
+  const silent = crowd.find(([, { receivedAtMs }]) => nowMs - receivedAtMs > EXPIRED_MS);
   if (silent) onForgotten?.(silent[1]);
   return silent !== undefined && offers.delete(silent[0]);
 }
 
 function looksSame(one: ReceivedOffer, other: ReceivedOffer): boolean {
-  const looks = ({ sha1, mode, offer, channel }: ReceivedOffer) => [
+  const traits = ({ sha1, mode, offer, channel }: ReceivedOffer) => [
     sha1,
     mode,
     offer.name,
@@ -242,5 +242,5 @@ function looksSame(one: ReceivedOffer, other: ReceivedOffer): boolean {
     channel.code,
     keyOf(offer),
   ];
-  return looks(one).every((value, i) => value === looks(other)[i]);
+  return traits(one).every((value, i) => value === traits(other)[i]);
 }

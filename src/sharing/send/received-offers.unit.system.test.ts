@@ -12,7 +12,7 @@ import { inProcessScope } from '../../peer/store/testing/in-process-machine.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Peer } from '../items/peer.ts';
-import { OfferSeal, offerGroup } from '../machines/machine-datagrams.ts';
+import { callGroup, MessageSeal } from '../machines/machine-datagrams.ts';
 import { ChannelSender } from './channel/channel-sender.ts';
 import type { Offer } from './offer-messages.ts';
 import { checkAgain } from './received-content.ts';
@@ -55,9 +55,9 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
   socket.bind(0, HOST);
   await once(socket, 'listening');
   socket.setMulticastInterface(HOST);
-  const { host, port } = offerGroup(lan.group);
+  const { host, port } = callGroup(lan.group);
   // The machine's knock shows where its mailbox is.
-  socket.send(new OfferSeal(null).seal({ kind: 'call', run: offer.run, port: sender.port }), port, host);
+  socket.send(new MessageSeal(null).seal({ kind: 'call', run: offer.run, port: sender.port }), port, host);
   const [, mailbox] = await once(socket, 'message');
   const peers = [{ host: HOST, port: sender.port }];
   return {
@@ -69,7 +69,7 @@ async function offerFile(t: TestContext, key: MemberKey | null) {
     peers,
     states,
     send() {
-      socket.send(new OfferSeal(key).seal(invitation), mailbox.port, mailbox.address);
+      socket.send(new MessageSeal(key).seal(invitation), mailbox.port, mailbox.address);
       channels.repeat();
     },
   };
@@ -129,7 +129,7 @@ test('a peer still takes new offers after it has decided about many', () => {
   const offers = new Map(
     Array.from({ length: MAX_OFFERS }, (_, i) => [
       `${i}`,
-      { decision: 'accepted' as const, heardAtMs: i === 0 ? 60_000 : i },
+      { decision: 'accepted' as const, receivedAtMs: i === 0 ? 60_000 : i },
     ]),
   );
   assert.equal(makeRoom(offers, 60_000), true);

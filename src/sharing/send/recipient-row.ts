@@ -47,7 +47,7 @@ export interface LastReport {
   readonly silentAtMs: number;
 }
 
-export const UNHEARD = {
+export const UNANSWERED = {
   host: undefined,
   state: 'silent',
   bytesDone: 0,

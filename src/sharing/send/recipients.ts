@@ -26,7 +26,7 @@ import {
   lastReport,
   progressOf,
   type Recipient,
-  UNHEARD,
+  UNANSWERED,
 } from './recipient-row.ts';
 import { silentStall } from './recipient-stall.ts';
 import {
@@ -143,14 +143,14 @@ export class Recipients {
       const machine = isAbsentId(line.id) ? absent.get(absentIdOf(line)) : table?.get(line.id);
       const reason = table && !table.get(line.id) ? this.#explainPins(line, table) : undefined;
       const silence = reason ? { reason } : machine && silenceOf(line.targets[0], [machine], searchedMs);
-      return this.#unheardRow(line.id, line.name, silence, nowMs);
+      return this.#unansweredRow(line.id, line.name, silence, nowMs);
     });
     const targets = this.#unanswered(searchedMs).map((target) => {
       const silence = this.#run && explainTarget(target, this.#run.search, searchedMs);
-      return this.#unheardRow(target, shownTarget(target), silence, nowMs);
+      return this.#unansweredRow(target, shownTarget(target), silence, nowMs);
     });
     const refused = Array.from(this.#oneLogin?.refused ?? [], ([target, reason]) =>
-      this.#unheardRow(target, target, { reason, mistake: 'name', isAmbiguous: true }, nowMs),
+      this.#unansweredRow(target, target, { reason, mistake: 'name', isAmbiguous: true }, nowMs),
     );
     return [...machines, ...targets, ...refused].sort((a, b) => compareNames(a.name, b.name));
   }
@@ -281,7 +281,7 @@ export class Recipients {
   }
 
   /** Takes a report of the present run. @returns the machine's id; undefined if it must not get the delivery */
-  heard(report: Report, host: string, code?: string): string | undefined {
+  receive(report: Report, host: string, code?: string): string | undefined {
     const table = this.#run?.search.table;
     const machine = table?.reported(report, host);
     if (!table || !machine) return undefined;
@@ -393,9 +393,9 @@ export class Recipients {
     const former = this.#formerSelf(table, likeness, targets);
     if (former) this.#lines.delete(former.id);
     // At a new address it may be a clone, so it must report again.
-    const isInDoubt = former?.outcome?.state === 'done' && !isAt(likeness, former.host);
+    const mayBeClone = former?.outcome?.state === 'done' && !isAt(likeness, former.host);
     const isNamedAgain = targets.some((target) => isAddress(target) && !former?.targets.includes(target));
-    const outcome = isInDoubt || isNamedAgain ? undefined : former?.outcome;
+    const outcome = mayBeClone || isNamedAgain ? undefined : former?.outcome;
     const line = { id, machine, name, host, targets, outcome, isUnexpected: !former };
     this.#lines.set(id, line);
     return line;
@@ -445,9 +445,11 @@ export class Recipients {
       if (fitsAddresses(line, targets)) line.targets = [...new Set([...line.targets, ...targets.filter(isAddress)])];
     }
     // A machine that was only remembered with a label, and returns without it, is owed nothing.
-    const unheard = away.filter(({ id, outcome, targets }) => isAbsentId(id) && !outcome && !targets.some(isAddress));
+    const unanswered = away.filter(
+      ({ id, outcome, targets }) => isAbsentId(id) && !outcome && !targets.some(isAddress),
+    );
     const others = table.present.filter(({ id }) => !this.#lines.has(id));
-    for (const { id } of pairUp(absentOf(unheard, meant), others).keys()) this.#lines.delete(id);
+    for (const { id } of pairUp(absentOf(unanswered, meant), others).keys()) this.#lines.delete(id);
   }
 
   #addAbsent(owed: OwedMachine): void {
@@ -474,8 +476,8 @@ export class Recipients {
     return { id, name, host, ...progress, ...(last?.code && { code: last.code }) };
   }
 
-  #unheardRow(id: string, name: string, silence: Silence | undefined, nowMs: number): Recipient {
-    const row = { id, name, ...UNHEARD, ...silence };
+  #unansweredRow(id: string, name: string, silence: Silence | undefined, nowMs: number): Recipient {
+    const row = { id, name, ...UNANSWERED, ...silence };
     const run = this.#run;
     if (!run || nowMs - run.begunAtMs < STALL_MS) return row;
     return { ...row, stall: { ...silentStall(false, row.reason), since: Math.round(run.epochMs + run.begunAtMs) } };

@@ -60,7 +60,7 @@ function deliveryTo(t, targets, { remembered = [], hasLongList = false, ...optio
       const about = { kind: 'report', port: 1, calledAs: to[0] };
       const progress = { alsoCalled: [], state: 'downloading', bytesDone: 0, bytesPerSecond: 0 };
       const report = { ...about, ...claim(name, host), ...progress, ...told };
-      return recipients.heard(decodeOfferMessage('report', encodeOfferMessage(report)), host);
+      return recipients.receive(decodeOfferMessage('report', encodeOfferMessage(report)), host);
     },
     pass(ms) {
       clock.tick(ms);
@@ -324,7 +324,7 @@ test('the rows change only with an event or at the announced time, whatever the 
   }
 });
 
-test('repeated hellos and reports are no news', (t) => {
+test('repeated hellos and reports emit no change', (t) => {
   const { hello, report, recipients } = stored(t);
   for (const _ of [1, 2]) {
     hello('pc', A);

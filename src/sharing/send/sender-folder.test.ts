@@ -16,13 +16,13 @@ test('no two machines share a folder, also on a disk that ignores case', () => {
   );
 });
 
-test('a machine that is heard over IPv4 and IPv6 has one folder, and its namesakes have others', () => {
+test('a machine that calls over IPv4 and IPv6 has one folder, and its namesakes have others', () => {
   const addresses = new SenderAddresses(10);
   /** @param runs for each search, the addresses that have called. The first one carries its offer */
   const folders = (...runs: string[][]) => {
     const senders = runs.map((hosts) => {
       const run = randomBytes(8);
-      for (const host of hosts) addresses.heard(run, host);
+      for (const host of hosts) addresses.noteCall(run, host);
       return { from: 'pc', host: addresses.of(hosts[0]) };
     });
     return senders.map((each) => folderAmong(each, senders));

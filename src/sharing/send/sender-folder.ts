@@ -28,7 +28,7 @@ export class SenderAddresses {
   }
 
   /** Takes note of a call. */
-  heard(run: Uint8Array, host: string): void {
+  noteCall(run: Uint8Array, host: string): void {
     const key = Buffer.from(run).toString('hex');
     if (familyOf(host) === 4) this.#ipv4.set(key, this.#ipv4.get(key) ?? host);
     else this.#runs.set(host, key);

@@ -7,7 +7,7 @@ import { RollCall } from './roll-call.ts';
 
 /**
  * A meeting by multicast DNS, which default firewalls admit. The question holds the port of the seeker's mailbox, and
- * each machine knocks there. Everybody hears an answer, so a machine sends one only if the seeker's firewall drops its
+ * each machine knocks there. Everybody receives an answer, so a machine sends one only if the seeker's firewall drops its
  * knock. The seeker then calls it, and both firewalls take the other side's datagrams for replies.
  */
 export function mdnsMeeting(network: Network, roster: Roster): Meeting {
@@ -15,24 +15,24 @@ export function mdnsMeeting(network: Network, roster: Roster): Meeting {
   let machine: { readonly port: number; readonly onSeeker: Parameters<Meeting['wait']>[1] } | undefined;
   let answeredAtMs = Number.NEGATIVE_INFINITY;
 
-  const answer = (heard: Heard, port: number) => {
+  const answer = (notice: Heard, port: number) => {
     if (scope.clock.now() - answeredAtMs < ANSWER_GAP_MS) return;
     answeredAtMs = scope.clock.now();
-    heard.answer(encodeMachineNotice({ port }));
+    notice.answer(encodeMachineNotice({ port }));
   };
-  const asked = (heard: Heard) => {
-    const question = parseMachineNotice(heard.data);
+  const asked = (notice: Heard) => {
+    const question = parseMachineNotice(notice.data);
     if (!question?.port) return;
     const isMissed = question.missed.includes(mdns.sender);
     if (!machine) {
-      if (isMissed) answer(heard, 0);
+      if (isMissed) answer(notice, 0);
       return;
     }
-    const knock = machine.onSeeker({ host: heard.host, port: question.port }, isMissed);
-    if (knock === 'repeated' || (knock === 'first' && !question.prefersKnock)) answer(heard, machine.port);
+    const knock = machine.onSeeker({ host: notice.host, port: question.port }, isMissed);
+    if (knock === 'repeated' || (knock === 'first' && !question.prefersKnock)) answer(notice, machine.port);
   };
   // A busy machine first reads the call that may have arrived meanwhile.
-  mdns.on(TOPIC, (heard) => heard.kind === 'question' && scope.soon(() => asked(heard)));
+  mdns.on(TOPIC, (notice) => notice.kind === 'question' && scope.soon(() => asked(notice)));
 
   return {
     member: mdns.sender,

@@ -34,7 +34,7 @@ export type Knock = 'none' | 'first' | 'repeated';
 export type Coverage = 'complete' | 'open' | 'unused';
 
 export interface Seeking {
-  /** Milliseconds until all machines have heard of a new seeker. */
+  /** Milliseconds until all machines have learned of a new seeker. */
   readonly slownessMs: number;
   readonly coverage: Coverage;
   /** @param isFirst true if a new search begins, for which earlier answers do not count. `askAgain` follows soon */

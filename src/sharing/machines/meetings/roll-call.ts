@@ -29,7 +29,7 @@ export class RollCall {
   readonly #onMachine: (mailbox: PeerEndpoint) => void;
   readonly #begunAtMs: number;
   /** By ID in the roster. */
-  readonly #heard = new RecentMap<string, Presence>(MAX_MACHINES);
+  readonly #presences = new RecentMap<string, Presence>(MAX_MACHINES);
   /** The processes whose hellos name no ID, such as peers without local discovery. */
   readonly #anonymous = new RecentMap<string, true>(MAX_MACHINES);
   /** Those that are waited for, even if another search takes them from the roster. They may only be busy. */
@@ -43,20 +43,20 @@ export class RollCall {
     const scope = network.scope.child();
     this.#scope = scope;
     this.#begunAtMs = scope.clock.now();
-    scope.defer(network.mdns.on(TOPIC, (heard) => this.#hear(heard)));
+    scope.defer(network.mdns.on(TOPIC, (notice) => this.#receive(notice)));
     scope.spawn((signal) => this.#dropSilent(signal));
   }
 
   /** The members that have neither sent a hello nor said that they receive no offers. */
   get missed(): string[] {
     for (const member of this.#roster.present ?? []) this.#expected.set(member, true);
-    return [...this.#expected.keys()].filter((member) => (this.#heard.get(member) ?? 'answered') === 'answered');
+    return [...this.#expected.keys()].filter((member) => (this.#presences.get(member) ?? 'answered') === 'answered');
   }
 
   /** True if nobody is missed. One machine that the roster does not explain suggests that there are more. */
   get isComplete(): boolean {
     if (!this.#roster.present || this.#anonymous.size > 0 || this.missed.length > 0) return false;
-    return [...this.#heard.keys()].every((member) => this.#expected.has(member));
+    return [...this.#presences.keys()].every((member) => this.#expected.has(member));
   }
 
   /** See `Seeking`. */
@@ -74,23 +74,23 @@ export class RollCall {
     void this.#scope.close();
   }
 
-  #hear({ kind, data, host, sender }: Heard): void {
+  #receive({ kind, data, host, sender }: Heard): void {
     const port = kind === 'answer' ? parseMachineNotice(data)?.port : undefined;
     if (port === undefined) return;
     // A machine ignores its own offers.
     const isOwn = this.#network.isOwnAddress(host) && !this.#network.isForThisMachine;
-    if (this.#heard.get(sender) !== 'greeted') this.#note(sender, port === 0 || isOwn ? 'excused' : 'answered');
+    if (this.#presences.get(sender) !== 'greeted') this.#note(sender, port === 0 || isOwn ? 'excused' : 'answered');
     if (port !== 0) this.#onMachine({ host, port });
   }
 
   #note(member: string, presence: Presence): void {
-    this.#isWireless ||= !this.#heard.has(member) && this.#scope.clock.now() - this.#begunAtMs >= PROMPT_MS;
-    this.#heard.set(member, presence);
+    this.#isWireless ||= !this.#presences.has(member) && this.#scope.clock.now() - this.#begunAtMs >= PROMPT_MS;
+    this.#presences.set(member, presence);
   }
 
   /** Lets a peer that has crashed delay only this search. Any of the silent ones could be an anonymous machine. */
   async #dropSilent(signal: AbortSignal): Promise<void> {
-    const answered = { has: (member: string) => this.#heard.has(member) || this.#anonymous.size > 0 };
+    const answered = { has: (member: string) => this.#presences.has(member) || this.#anonymous.size > 0 };
     await this.#roster.waitFor({ answered, ageMs: 0, needsOnlyMembers: () => false }, signal);
   }
 }

@@ -6,7 +6,7 @@ import { PeerExchange } from './peer-exchange.ts';
 
 /** Thirty recipients, each with its index as its port. `told` has `isNewcomer` by the port of each neighbour. */
 function crowd(t: TestContext, isComplete: (index: number) => boolean, needsSwarm = () => true) {
-  const introductions = new PeerExchange(needsSwarm, testScope(t).scope.random.next);
+  const exchange = new PeerExchange(needsSwarm, testScope(t).scope.random.next);
   const all = Array.from({ length: 30 }, (_, port) => {
     const told = new Map<number, boolean>();
     const send = ({ peers, isNewcomer }) => {
@@ -15,21 +15,21 @@ function crowd(t: TestContext, isComplete: (index: number) => boolean, needsSwar
     const report = isComplete(port) ? { state: 'done' } : undefined;
     return { told, channel: { send }, endpoint: { host: '192.0.2.1', port }, report };
   });
-  for (const recipient of all) introductions.join(recipient);
-  return { introductions, all };
+  for (const recipient of all) exchange.join(recipient);
+  return { exchange, all };
 }
 
 test('complete recipients meet the others once a swarm is needed, and one of each pair connects', (t) => {
   let needsSwarm = false;
-  const { introductions, all } = crowd(
+  const { exchange, all } = crowd(
     t,
     (index) => index % 2 === 0,
     () => needsSwarm,
   );
-  introductions.repeat();
+  exchange.repeat();
   assert.ok(all.every(({ told }) => told.size === 0));
   needsSwarm = true;
-  introductions.update();
+  exchange.update();
   for (const { told, endpoint } of all) {
     assert.ok(told.size > 0 && told.size <= ENOUGH_NEIGHBOURS);
     for (const [other, connects] of told) assert.equal(all[other].told.get(endpoint.port), !connects);
@@ -45,13 +45,13 @@ test('one complete recipient gets a few neighbours', (t) => {
 });
 
 test('a few complete recipients help one that is behind', (t) => {
-  const { introductions, all } = crowd(t, () => false);
+  const { exchange, all } = crowd(t, () => false);
   const [behind, ...others] = all;
-  introductions.repeat();
+  exchange.repeat();
   assert.equal(behind.told.size, 0);
   for (const each of others) each.report = { state: 'done' };
-  introductions.repeat();
-  introductions.repeat();
+  exchange.repeat();
+  exchange.repeat();
   assert.equal(behind.told.size, FIRST_NEIGHBOURS);
   assert.deepEqual(new Set(others.flatMap(({ told }) => [...told.keys()])), new Set([0]));
 });

@@ -13,12 +13,12 @@ export interface Joined {
 
 /**
  * Most recipients meet each other through their connections to the sender. Complete ones have no such connection, so
- * this introduces them, once the sender cannot serve everybody quickly.
+ * this sends them each other's addresses, once the sender cannot serve everybody quickly.
  */
 export class PeerExchange {
   readonly #needsSwarm: () => boolean;
   readonly #graph: NeighbourGraph<Joined>;
-  readonly #introduced = new Set<Joined>();
+  readonly #linked = new Set<Joined>();
   readonly #waiting = new Set<Joined>();
 
   constructor(needsSwarm: () => boolean, random: () => number) {
@@ -33,7 +33,7 @@ export class PeerExchange {
 
   leave(recipient: Joined): void {
     this.#waiting.delete(recipient);
-    this.#introduced.delete(recipient);
+    this.#linked.delete(recipient);
     this.#graph.remove(recipient);
   }
 
@@ -41,21 +41,21 @@ export class PeerExchange {
   update(): void {
     if (this.#waiting.size === 0 || !this.#needsSwarm()) return;
     for (const newcomer of this.#waiting) {
-      this.#introduced.add(newcomer);
+      this.#linked.add(newcomer);
       const others = this.#link(newcomer);
       // The others first, so that the newcomer finds their firewalls open.
-      for (const other of others) introduce(other, [newcomer], false);
-      introduce(newcomer, others, true);
+      for (const other of others) sendPeers(other, [newcomer], false);
+      sendPeers(newcomer, others, true);
     }
     this.#waiting.clear();
   }
 
   /** Keeps the firewalls open, and replaces the neighbours that have left. */
   repeat(): void {
-    for (const recipient of this.#introduced) if (!isComplete(recipient)) this.#link(recipient);
-    for (const recipient of this.#introduced) {
+    for (const recipient of this.#linked) if (!isComplete(recipient)) this.#link(recipient);
+    for (const recipient of this.#linked) {
       const others = this.#graph.neighboursOf(recipient).filter((other) => canExchange(recipient, other));
-      introduce(recipient, others, false);
+      sendPeers(recipient, others, false);
     }
   }
 
@@ -64,7 +64,7 @@ export class PeerExchange {
     const graph = this.#graph;
     const needsMore = (other: Joined) => isComplete(other) && graph.degreeOf(other) < WANTED_NEIGHBOURS;
     const suits = (other: Joined) => canExchange(recipient, other) && (isComplete(recipient) || needsMore(other));
-    return graph.link(recipient, this.#introduced.values().filter(suits), FIRST_NEIGHBOURS - graph.degreeOf(recipient));
+    return graph.link(recipient, this.#linked.values().filter(suits), FIRST_NEIGHBOURS - graph.degreeOf(recipient));
   }
 }
 
@@ -76,6 +76,6 @@ function canExchange(one: Joined, other: Joined): boolean {
   return !(isComplete(one) && isComplete(other));
 }
 
-function introduce({ channel }: Joined, others: readonly Joined[], isNewcomer: boolean): void {
+function sendPeers({ channel }: Joined, others: readonly Joined[], isNewcomer: boolean): void {
   if (others.length > 0) channel.send({ kind: 'peers', peers: others.map(({ endpoint }) => endpoint), isNewcomer });
 }

@@ -95,7 +95,7 @@ function termsOf(order: DeliveryOrder, { peer, content, record }: RunOptions) {
     },
     answer: async (report: Report) => await others?.answer(report),
     judge(report: Report): Report {
-      const counted = judged(others?.heard(report) ?? report, mode);
+      const counted = judged(others?.note(report) ?? report, mode);
       return report.state === 'done' ? { ...counted, lacks: lacksOf({ info, notCopied: report.lacks }) } : counted;
     },
   };

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
 import type { MachineStatus } from '../../base/peer-control.ts';
-import { DeliveryWait, everywhere, LATECOMERS_MS, PATIENCE_MS } from './delivery-wait.ts';
+import { DeliveryWait, everywhere, LATECOMERS_MS, SILENCE_TIMEOUT_MS } from './delivery-wait.ts';
 
 const inStates = (...states: MachineStatus['state'][]): MachineStatus[] =>
   states.map((state, i) => ({
@@ -17,17 +17,17 @@ const inStates = (...states: MachineStatus['state'][]): MachineStatus[] =>
     reason: null,
   }));
 
-test('each outage of a machine gets the whole patience, however late it begins', () => {
+test('each outage of a machine gets the whole timeout, however late it begins', () => {
   const wait = new DeliveryWait(0);
-  const looks: [number, MachineStatus['state'], boolean][] = [
+  const checks: [number, MachineStatus['state'], boolean][] = [
     [0, 'downloading', false],
     [100_000, 'silent', false],
-    [100_000 + PATIENCE_MS - 1, 'silent', false],
-    [100_000 + PATIENCE_MS, 'downloading', false],
+    [100_000 + SILENCE_TIMEOUT_MS - 1, 'silent', false],
+    [100_000 + SILENCE_TIMEOUT_MS, 'downloading', false],
     [200_000, 'silent', false],
-    [200_000 + PATIENCE_MS, 'silent', true],
+    [200_000 + SILENCE_TIMEOUT_MS, 'silent', true],
   ];
-  for (const [atMs, state, isOver] of looks)
+  for (const [atMs, state, isOver] of checks)
     assert.equal(wait.isOver(inStates('done', state), atMs), isOver, `${atMs}`);
 });
 
@@ -36,7 +36,7 @@ test('the wait leaves time for latecomers, and ends if nobody answers', () => {
   assert.equal(wait.isOver(inStates('done'), 1_000), false);
   assert.equal(wait.isOver(inStates('done'), 1_000 + LATECOMERS_MS), true);
   const lonely = new DeliveryWait(0);
-  assert.deepEqual([lonely.isOver([], PATIENCE_MS - 1), lonely.isOver([], PATIENCE_MS)], [false, true]);
+  assert.deepEqual([lonely.isOver([], SILENCE_TIMEOUT_MS - 1), lonely.isOver([], SILENCE_TIMEOUT_MS)], [false, true]);
 });
 
 test('a mistake is not waited for, but the other machines are', () => {
@@ -96,13 +96,16 @@ test('a complete search ends the wait with the last report, but not while a mach
   assert.equal(await Promise.race([ended, clock.advance(10)]), 'done');
 });
 
-test('without news, the wait asks for the machines only once more, before it gives up', async (t) => {
+test('without changes, the wait asks for the machines only once more, before it gives up', async (t) => {
   const { scope, clock } = testScope(t);
   const status = t.mock.fn(async () => ({ machines: inStates('done', 'silent') }));
   const onProgress = t.mock.fn();
   const changes = new Emitter();
   const ended = everywhere({ status, changes }, { onProgress }, scope).catch(({ code }) => `${clock.now()} ${code}`);
-  assert.equal(await Promise.race([ended, clock.advance(2 * PATIENCE_MS)]), `${PATIENCE_MS} NOT_EVERYWHERE`);
+  assert.equal(
+    await Promise.race([ended, clock.advance(2 * SILENCE_TIMEOUT_MS)]),
+    `${SILENCE_TIMEOUT_MS} NOT_EVERYWHERE`,
+  );
   assert.deepEqual([status.mock.callCount(), changes.hasListeners], [2, false]);
   assert.ok(onProgress.mock.callCount() > 100);
 });

@@ -12,7 +12,7 @@ import { PeerError, timedOut } from '../../base/peer-error.ts';
 import { isUncountedWork } from '../../base/progress-timeout.ts';
 
 /** How long to wait for a machine from the moment that it counts as silent. */
-export const PATIENCE_MS = 30_000;
+export const SILENCE_TIMEOUT_MS = 30_000;
 /** If it is unknown who is there, no new machine may have answered for this long before the wait ends. */
 export const LATECOMERS_MS = 3_000;
 
@@ -94,7 +94,7 @@ export async function everywhere<Machine extends MachineStatus>(
       const isOver = wait.isOver(all, nowMs, isSearchComplete);
       const hasTimedOut = timeout.hasPassed(all, nowMs);
       if ((isOver || hasTimedOut) && !isFresh) {
-        // The news of a change may still be on its way.
+        // The event of a change may still be on its way.
         status = undefined;
         continue;
       }
@@ -194,7 +194,7 @@ export class DeliveryWait {
   /** The times at which `isOver` may become true although no machine changes. */
   get deadlinesMs(): number[] {
     const silentAtMs = Math.max(this.#startedAtMs, ...this.#silentAtMs.values());
-    return [silentAtMs + PATIENCE_MS, this.#latestAtMs + LATECOMERS_MS];
+    return [silentAtMs + SILENCE_TIMEOUT_MS, this.#latestAtMs + LATECOMERS_MS];
   }
 
   /** Must be called with every change of the machines. */
@@ -207,7 +207,7 @@ export class DeliveryWait {
     this.#silentAtMs = new Map(silent.map(({ id }) => [id, this.#silentAtMs.get(id) ?? nowMs]));
     if (all.some(({ state }) => state === 'asked' || state === 'downloading')) return false;
     const waitingSince = all.length === 0 ? [this.#startedAtMs] : [...this.#silentAtMs.values()];
-    if (waitingSince.some((atMs) => nowMs < atMs + PATIENCE_MS)) return false;
+    if (waitingSince.some((atMs) => nowMs < atMs + SILENCE_TIMEOUT_MS)) return false;
     return isSearchComplete || nowMs >= this.#latestAtMs + LATECOMERS_MS;
   }
 }

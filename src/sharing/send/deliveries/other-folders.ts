@@ -19,7 +19,7 @@ export class OtherFolders {
   readonly #isExact: boolean;
   /** The paths whose files the machines have under the proven keys. */
   readonly #sources = new Map<string, string>();
-  /** The machines whose further reports cost no look at the disk. */
+  /** The machines whose further reports cost no disk access. */
   readonly #released = new RecentMap<string, true>(MAX_MACHINES);
 
   constructor(keys: PathKeys, signed: DeliveredVersion, isExact: boolean, scope: Scope) {
@@ -55,7 +55,7 @@ export class OtherFolders {
   }
 
   /** Takes note of a report, and adds which folder the machine replaces. */
-  heard(report: Report): Report {
+  note(report: Report): Report {
     this.#leaveLineage(report);
     const source = report.replacedKey && this.#sources.get(Buffer.from(report.replacedKey).toString('hex'));
     return source === undefined || source === this.#signed.origin ? report : { ...report, replacedSource: source };

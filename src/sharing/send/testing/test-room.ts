@@ -6,7 +6,7 @@ import { Roster } from '../../../peer/discovery/local/roster.ts';
 import { TestNetwork } from '../../../peer/discovery/local/testing/test-network.ts';
 import { Network } from '../../../peer/discovery/network/network.ts';
 import type { RequestSocket, RequestSocketOptions } from '../../../peer/discovery/network/request-socket.ts';
-import { OfferListener } from '../../machines/machine-listener.ts';
+import { MachineListener } from '../../machines/machine-listener.ts';
 import { mdnsMeeting } from '../../machines/meetings/mdns-meeting.ts';
 import type { Meeting } from '../../machines/meetings/meeting.ts';
 import type { ChannelSender } from '../channel/channel-sender.ts';
@@ -48,7 +48,7 @@ export class TestRoom {
   async machine(number: number, discovery = this.peer(`192.0.2.${number}`), key = this.key) {
     const machine = { name: `pc-${number}`, labels: ['lab'], folder: 'data' };
     const { scope } = discovery.network;
-    await new OfferListener({ scope, discovery, key, machine, port: 6881, onInvitation: () => {} }).listen();
+    await new MachineListener({ scope, discovery, key, machine, port: 6881, onInvitation: () => {} }).listen();
     return discovery;
   }
 

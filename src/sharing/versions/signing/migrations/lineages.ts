@@ -1,6 +1,6 @@
 // Receivers up to release 0.6.0 let only one key update a name: that of the path which delivered it first. Senders up to
 // 0.8.0 signed for them with that key, and noted which key each machine has, in one small file for each name. Such a
-// machine keeps the key through its upgrade, until a delivery proves that key (`sending/key-question.ts`). So these notes
+// machine keeps the key through its upgrade, until a delivery proves that key (`send/key-question.ts`). So these notes
 // cannot be converted at opening. They are only read, and lose each machine that has moved to the key of its source.
 
 import { hash } from 'node:crypto';

@@ -8,7 +8,7 @@ import { shownName } from '../../runtime/text/visible-text.ts';
 import type { PlacedEntry } from '../entries/entry.ts';
 import type { Arrival } from './content-access.ts';
 import { destinationOf, isSenders, type OfferDestination } from './destination.ts';
-import type { KeyInquiry } from './key-inquiry.ts';
+import type { KeyInquiry } from './key-question.ts';
 import { noteReceipt } from './receipts.ts';
 import { type Changes, hasBegun, publisherOf } from './received-content.ts';
 import { noteArrival, otherKeysOf, replacementIn } from './replaced-folder.ts';

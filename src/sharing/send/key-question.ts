@@ -10,6 +10,8 @@
 import { hash } from 'node:crypto';
 import { isSignedBy, type SigningKey } from '../../runtime/ed25519.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
+import { OfferError } from './offer-error.ts';
 
 const NONCE_BYTES = 8;
 const TAG_BYTES = 8;
@@ -20,6 +22,8 @@ const MAX_PROOFS = 4;
 export const QUESTION_BYTES = NONCE_BYTES + MAX_TAGS * TAG_BYTES;
 /** The same keys sign versions and channels. */
 const CONTEXT = Buffer.from('swarmkeeper replaces\0');
+/** Other offers of the same name wait meanwhile. */
+const ANSWER_MS = 5_000;
 
 export interface ProvenKey {
   /** 64 digits. */
@@ -54,6 +58,45 @@ export class KeyQuestion {
       const key = this.#keys.find((each) => isSignedBy(Buffer.from(each, 'hex'), text, proof.subarray(1)));
       return key === undefined ? [] : { key, isContinued };
     });
+  }
+}
+
+/** The wait of one received offer for the answer to its question. */
+export class KeyInquiry {
+  readonly #scope: Scope;
+  readonly #report: () => void;
+  #open: { readonly question: KeyQuestion; readonly resolve: (keys: ProvenKey[]) => void } | undefined;
+
+  /** @param report sends a report with `question` */
+  constructor(scope: Scope, report: () => void) {
+    this.#scope = scope;
+    this.#report = report;
+  }
+
+  get question(): Uint8Array | undefined {
+    return this.#open?.question.bytes;
+  }
+
+  /** Calls must not overlap. @throws {OfferError} SENDER_GONE */
+  async ask(keys: readonly string[], offeredKey: string): Promise<ProvenKey[]> {
+    const { promise, resolve, reject } = Promise.withResolvers<ProvenKey[]>();
+    const giveUp = () => reject(new OfferError('SENDER_GONE', 'the sender is gone; it must send again'));
+    const timer = this.#scope.after(ANSWER_MS, giveUp);
+    this.#open = { question: new KeyQuestion(keys, offeredKey, this.#scope.random), resolve };
+    try {
+      this.#report();
+      return await untilAborted(promise, this.#scope.signal);
+    } finally {
+      timer.cancel();
+      this.#open = undefined;
+    }
+  }
+
+  receive(answer: Uint8Array): void {
+    const proven = this.#open?.question.provenBy(answer);
+    if (!proven) return;
+    this.#open!.resolve(proven);
+    this.#open = undefined;
   }
 }
 

@@ -23,7 +23,7 @@ import {
   keyOf,
   yieldToFollower,
 } from './followed-offer.ts';
-import { KeyInquiry } from './key-inquiry.ts';
+import { KeyInquiry } from './key-question.ts';
 import { HandingInError, OfferError } from './offer-error.ts';
 import { answerOf, type Offer, type Report } from './offer-messages.ts';
 import {

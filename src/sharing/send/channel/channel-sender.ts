@@ -194,7 +194,7 @@ export class ChannelSender {
     const hello = await channel.expect('hello');
     const { calledAs, port } = hello;
     if (!to.some((target) => sentAs(target) === calledAs)) return channel.close('the machine was not invited');
-    // With a key, a public offer starts its download at once. A private one still needs the pass.
+    // With a key, a public offer starts its download immediately. A private one still needs the pass.
     if (this.isPublic && !this.#run.isOwed(hello)) return channel.close('the delivery is not for this machine');
     const needsCode = key === null && !this.isPublic;
     if (needsCode && !this.#pairings.take()) return channel.close('too many codes were tried');

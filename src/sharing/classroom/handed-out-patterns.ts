@@ -1,10 +1,10 @@
 // An ignore file that came with a hand-out says what its sender keeps back. So its patterns do not filter an answer to
-// that sender. In any doubt a pattern stays in force, because it may hide the user's own files.
+// that sender. If that is uncertain, a pattern stays in force, because it may hide the user's own files.
 
 import type { IgnoreFile } from '../../peer/disk/tree/source.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import type { MachineTable } from '../send/machine-table.ts';
-import { answersTo, isAll, sentAs } from '../send/targets.ts';
+import type { MachineTable } from '../machines/machine-table.ts';
+import { answersTo, isAll, sentAs } from '../machines/targets.ts';
 import { itemAround } from './answered-hand-out.ts';
 import { hasCreatedFolder, storedVersion } from './stored-receipts.ts';
 

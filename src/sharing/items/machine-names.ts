@@ -1,5 +1,5 @@
-import { ALL_MACHINES } from '../send/offer-messages.ts';
-import { answersTo, isSameAddress, sentAs } from '../send/targets.ts';
+import { ALL_MACHINES } from '../machines/machine-messages.ts';
+import { answersTo, isSameAddress, sentAs } from '../machines/targets.ts';
 
 /** Returns whether a text is the name or the address of a machine, in a form that `--to` takes. */
 export function isCalled({ name, host }: { readonly name: string; readonly host: string }, text: string): boolean {

@@ -6,9 +6,9 @@ import { requireExpected } from '../../peer/content/expected-torrent.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { shownName } from '../../runtime/text/visible-text.ts';
 import type { PlacedEntry } from '../entries/entry.ts';
+import type { Arrival } from './content-access.ts';
 import { destinationOf, isSenders, type OfferDestination } from './destination.ts';
-import type { KeyInquiry } from './key-inquiry.ts';
-import type { Arrival } from './offer-route.ts';
+import type { KeyInquiry } from './key-question.ts';
 import { noteReceipt } from './receipts.ts';
 import { type Changes, hasBegun, publisherOf } from './received-content.ts';
 import { noteArrival, otherKeysOf, replacementIn } from './replaced-folder.ts';
@@ -119,7 +119,7 @@ async function update(peer: SendingPeer, entry: PlacedEntry, arrival: Arrival): 
   return { action: 'update', content, replacedKey };
 }
 
-/** Both users hear of a download that had files. @returns the remark for the sender */
+/** Both users are told of a download that had files. @returns the remark for the sender */
 async function discard({ paths, scope }: SendingPeer, obsolete: readonly PeerContent[]): Promise<string | undefined> {
   const copy = obsolete.find(({ savedAs, sharedPath }) => savedAs !== undefined && sharedPath === undefined);
   for (const { sha1 } of obsolete) await paths.discard(sha1);

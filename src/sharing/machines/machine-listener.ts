@@ -1,5 +1,5 @@
-// The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their offers
-// on.
+// The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their
+// invitations on.
 
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
@@ -12,24 +12,25 @@ import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { PROTOCOL } from '../base/protocol.ts';
-import type { Knock, MachineDiscovery } from '../machines/meetings/meeting.ts';
-import { ownCards } from './network-cards.ts';
-import { identityOf, keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
+import { callGroup, identityOf, keyMarkOf, MACHINE_PORT, MessageSeal } from './machine-datagrams.ts';
 import {
+  type Ack,
   type Call,
+  type Claim,
   type ForeignOffer,
   type Hello,
+  type Identity,
+  type Invitation,
   MAX_CARDS,
-  type Offer,
   type Refusal,
-  type Report,
   TOKEN_BYTES,
-} from './offer-messages.ts';
-import type { ReportedProgress } from './received-content.ts';
+} from './machine-messages.ts';
+import type { Knock, MachineDiscovery } from './meetings/meeting.ts';
+import { ownCards } from './network-cards.ts';
 import type { Named } from './targets.ts';
 
 /**
- * Calls and introductions that are answered per second. Their sources can be forged, and a hello is longer than a call.
+ * Calls and meetings that are answered per second. Their sources can be forged, and a hello is longer than a call.
  */
 const ANSWERS = { total: 200, periodMs: 1_000 };
 /** Seekers and their hosts that are remembered. */
@@ -40,8 +41,6 @@ const IN_TOUCH_MS = 8_000;
 const REPLY_GAP_MS = 50;
 /** For this long after a hello, the same seeker's calls to the group are repeats for other machines. */
 const GREETED_MS = 900;
-/** Only the route of a public offer puts a real one in its place. */
-const NO_CHALLENGE = new Uint8Array(TOKEN_BYTES);
 const NO_REPLY = { kind: 'none', atMs: Number.NEGATIVE_INFINITY } as const;
 
 /** The machine that receives offers. Its name and its folder make its identity. */
@@ -50,7 +49,7 @@ export interface OwnMachine extends Named {
   readonly folder: string;
 }
 
-export interface OfferListenerOptions {
+export interface MachineListenerOptions {
   /** It listens until this closes. */
   readonly scope: Scope;
   readonly discovery: MachineDiscovery;
@@ -60,32 +59,31 @@ export interface OfferListenerOptions {
   readonly named?: (() => Named) | undefined;
   /** This peer's port for other peers. */
   readonly port: number;
-  readonly onOffer: (offer: Offer | ForeignOffer, from: PeerEndpoint) => void;
+  readonly onInvitation: (invitation: Invitation | ForeignOffer, from: PeerEndpoint) => void;
   readonly onCall?: (run: Uint8Array, host: string) => void;
 }
 
-export class OfferListener {
-  /** See `Report`. */
-  readonly #identity: Pick<Hello, 'machine' | 'instance'>;
+export class MachineListener {
+  readonly #identity: Identity;
   /** The other fields of a hello that never change. */
   readonly #about: Omit<Hello, 'kind' | 'run' | 'addresses' | 'machine' | 'instance' | 'name' | 'labels'>;
-  readonly #options: OfferListenerOptions;
+  readonly #options: MachineListenerOptions;
   readonly #network: Network;
-  readonly #seal: OfferSeal;
-  readonly #plain = new OfferSeal(null);
+  readonly #seal: MessageSeal;
+  readonly #plain = new MessageSeal(null);
   /** The last message to each mailbox. */
   readonly #replies = new RecentMap<string, { kind: 'knock' | 'hello'; atMs: number }>(MAX_SEEKERS);
   /** By the `run` of each seeker, which calls the group from another port than its mailbox. */
   readonly #greetedAtMs = new RecentMap<string, number>(MAX_SEEKERS);
   /** The hosts that a meeting has named. */
-  readonly #introduced = new RecentMap<string, true>(MAX_SEEKERS);
+  readonly #fromMeetings = new RecentMap<string, true>(MAX_SEEKERS);
   readonly #answers: Quota;
   /** A laptop on Wi-Fi names the card of its cable too, so that senders recognize it. That of a dock has gone by then. */
   readonly #usedMacs = new RecentMap<string, true>(MAX_CARDS);
   #installedMacs: readonly string[] | undefined;
   #mailbox: RequestSocket | undefined;
 
-  constructor(options: OfferListenerOptions) {
+  constructor(options: MachineListenerOptions) {
     this.#options = options;
     this.#answers = new Quota(ANSWERS, options.scope.clock);
     this.#network = options.discovery.network;
@@ -103,7 +101,7 @@ export class OfferListener {
       member: member === undefined ? undefined : Buffer.from(member, 'hex'),
       port,
     };
-    this.#seal = new OfferSeal(key);
+    this.#seal = new MessageSeal(key);
   }
 
   get named(): Named {
@@ -123,7 +121,7 @@ export class OfferListener {
     });
     this.#mailbox = mailbox;
     scope.defer(() => mailbox.close());
-    const group = network.joinGroup(offerGroup(network.settings.group), (bytes, from) =>
+    const group = network.joinGroup(callGroup(network.settings.group), (bytes, from) =>
       this.#receive(bytes, from, false),
     );
     scope.defer(() => group.close());
@@ -132,19 +130,17 @@ export class OfferListener {
   }
 
   /** @param names the targets of the offer that include this machine */
-  reportOf({ infoHash, run }: Offer | ForeignOffer, names: readonly string[], progress: ReportedProgress): Report {
-    const [calledAs, ...alsoCalled] = names;
-    const about = { ...this.#identity, name: this.named.name, port: this.#options.port, calledAs, alsoCalled };
-    return { kind: 'report', infoHash, run, challenge: NO_CHALLENGE, ...about, ...progress };
+  claim([calledAs, ...alsoCalled]: readonly string[]): Claim {
+    return { ...this.#identity, name: this.named.name, port: this.#options.port, calledAs, alsoCalled };
   }
 
-  send(report: Report | Refusal, to: PeerEndpoint): void {
-    this.#mailbox?.send(this.#seal.seal(report), to);
+  send(reply: Ack | Refusal, to: PeerEndpoint): void {
+    this.#mailbox?.send(this.#seal.seal(reply), to);
   }
 
   /** The mailbox listens on all addresses, but the internet may use it only through this peer's tracker. */
   #isNear(host: string): boolean {
-    if (this.#introduced.has(host) || this.#network.isOnLink(host)) return true;
+    if (this.#fromMeetings.has(host) || this.#network.isOnLink(host)) return true;
     return this.#network.settings.interfaces === undefined && addressKind(host) !== 'public';
   }
 
@@ -153,15 +149,21 @@ export class OfferListener {
     const opened = this.#seal.open(datagram);
     // Anybody may ask who is there.
     const message = opened ?? (this.#options.key === null ? undefined : this.#plain.open(datagram));
-    if (message?.kind !== 'call' && message?.kind !== 'offer' && message?.kind !== 'foreignOffer') return;
-    if (this.#isFromHere(message.port, from.host)) return;
-    if (message.kind === 'call') this.#called(message, from, isDirect);
-    else if (opened && this.#isForHere(message, isDirect)) this.#options.onOffer(message, from);
+    switch (message?.kind) {
+      case 'call':
+        if (!this.#isFromHere(message.port, from.host)) this.#called(message, from, isDirect);
+        return;
+      case 'invitation':
+      case 'foreignOffer':
+      case 'foreignInvitation':
+        if (opened && this.#isForHere(message, from, isDirect)) this.#options.onInvitation(message, from);
+    }
   }
 
-  #isForHere(offer: Offer | ForeignOffer, isDirect: boolean): boolean {
-    if (offer.kind === 'foreignOffer') return true;
-    return isDirect && (!offer.instance || Buffer.compare(offer.instance, this.#identity.instance) === 0);
+  #isForHere(message: Invitation | ForeignOffer, from: PeerEndpoint, isDirect: boolean): boolean {
+    if (this.#isFromHere(message.port, from.host)) return false;
+    if (message.kind !== 'invitation') return true;
+    return isDirect && (!message.instance || Buffer.compare(message.instance, this.#identity.instance) === 0);
   }
 
   #called(call: Call, seeker: PeerEndpoint, isDirect: boolean): void {
@@ -172,7 +174,7 @@ export class OfferListener {
   }
 
   #meet(seeker: PeerEndpoint, isMissed = false): Knock {
-    this.#introduced.set(seeker.host, true);
+    this.#fromMeetings.set(seeker.host, true);
     const { kind, atMs } = this.#lastReplyTo(seeker);
     const isRecent = this.#since(atMs) < IN_TOUCH_MS;
     if ((isRecent && kind === 'hello' && !isMissed) || !this.#knock(seeker)) return 'none';

@@ -1,17 +1,17 @@
 // The one table of the machines that this peer can send to. The search writes hellos and reports into it. Deliveries,
-// commands and pages read it, and hear of its changes.
+// commands and pages read it, and are notified of its changes.
 //
 // A machine is present while it answers. It is absent if the file of seen machines has it, and no present one stands
-// for it. `../machines/machine-ids.ts` has the rule for clones.
+// for it. `./machine-ids.ts` has the rule for clones.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Emitter } from '../../runtime/emitter.ts';
-import { absentIdOf } from '../machines/absent-id.ts';
-import { absentOf, isAt, type Likeness, MachineIds, pairUp } from '../machines/machine-ids.ts';
+import { absentIdOf } from './absent-id.ts';
+import { absentOf, type Likeness, MachineIds, pairUp } from './machine-ids.ts';
+import type { Hello, Identity } from './machine-messages.ts';
 import { cardAt, cardsOf } from './network-cards.ts';
-import type { Hello, Report } from './offer-messages.ts';
 import type { SeenMachine, SeenMachines } from './seen-machines.ts';
 import { answersTo, isAddress, isSameAddress, type Pin, pinOf, sentAs, spellingOf } from './targets.ts';
 
@@ -54,8 +54,8 @@ interface Row {
   machine: KnownMachine;
   greetedAtMs: number;
   presentUntilMs: number;
-  /** True from `doubt` until its next hello. */
-  isDoubted?: boolean;
+  /** True from `markUnverified` until its next hello. */
+  isUnverified?: boolean;
 }
 
 export class MachineTable {
@@ -67,9 +67,9 @@ export class MachineTable {
   readonly #refusing = { ids: new MachineIds(), rows: new Map<string, Row>() };
   /** The file, as of the last `recall`. */
   #remembered: readonly SeenMachine[] = [];
-  /** The identities that the user has forgotten, as of the last look at the file. */
+  /** The identities that the user has forgotten, as of the last read of the file. */
   #forgotten = new Set<string>();
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
+  #forgottenReadAtMs = Number.NEGATIVE_INFINITY;
   /** What the file still lacks, by id. */
   readonly #unsaved = new Map<string, KnownMachine>();
   #savedAtMs = Number.NEGATIVE_INFINITY;
@@ -98,15 +98,15 @@ export class MachineTable {
   }
 
   /** The present machines that must show that they still have their addresses. */
-  get doubted(): KnownMachine[] {
-    return [...this.#accepting.rows.values()].filter(({ isDoubted }) => isDoubted).map(({ machine }) => machine);
+  get unverified(): KnownMachine[] {
+    return [...this.#accepting.rows.values()].filter(({ isUnverified }) => isUnverified).map(({ machine }) => machine);
   }
 
   /** A row lasts for seconds after its machine has left an address. Its next hello then counts as a change. */
-  doubt(target: string): void {
+  markUnverified(target: string): void {
     for (const row of this.#accepting.rows.values()) {
       const isFresh = this.#options.clock.now() - row.greetedAtMs < FRESH_MS;
-      if (!isFresh && this.includes(row.machine, target)) row.isDoubted = true;
+      if (!isFresh && this.includes(row.machine, target)) row.isUnverified = true;
     }
   }
 
@@ -141,15 +141,13 @@ export class MachineTable {
     return this.#accepting.rows.get(id)?.machine;
   }
 
-  /** Returns the present machine that accepts other peers there. */
-  withPeerAt({ host, port }: PeerEndpoint): KnownMachine | undefined {
-    const alike = this.present.filter(({ contact }) => contact!.hello.port === port);
-    const hasAddress = (each: KnownMachine) => isAt({ ...each, addresses: each.contact!.hello.addresses }, host);
-    return alike.find((each) => each.host === host) ?? alike.find(hasAddress);
+  /** Returns the present machine that has this process. */
+  withProcess(identity: Identity): KnownMachine | undefined {
+    return this.get(this.idOf(identity) ?? '');
   }
 
   /** Returns the id of a process that has spoken before. */
-  idOf({ machine, instance }: Pick<Report, 'machine' | 'instance'>): string | undefined {
+  idOf({ machine, instance }: Identity): string | undefined {
     return this.#accepting.ids.find(machine, instance);
   }
 
@@ -182,7 +180,7 @@ export class MachineTable {
     const isSameProcess = (machine?: KnownMachine) =>
       isDeepStrictEqual(machine?.contact?.hello.instance, hello.instance);
     // A machine with a key sends each hello both sealed and plain.
-    if (!accepts && isSameProcess(this.get(this.idOf(hello) ?? ''))) return undefined;
+    if (!accepts && isSameProcess(this.withProcess(hello))) return undefined;
     const { ids, rows } = accepts ? this.#accepting : this.#refusing;
     const id = ids.of(hello.machine, hello.instance, mailbox.host, hello.addresses);
     if (id === undefined) return undefined;
@@ -193,7 +191,7 @@ export class MachineTable {
     if (isElsewhere && nowMs - row.greetedAtMs < PRESENT_MS / 2) return undefined;
     const contact = { hello, mailbox };
     const times = { greetedAtMs: nowMs, presentUntilMs: nowMs + PRESENT_MS };
-    if (before && !row.isDoubted && isDeepStrictEqual(before.contact, contact)) {
+    if (before && !row.isUnverified && isDeepStrictEqual(before.contact, contact)) {
       rows.set(id, { machine: before, ...times });
       return { before, machine: before };
     }
@@ -211,7 +209,7 @@ export class MachineTable {
   }
 
   /** Takes a report as a sign of life. @returns undefined unless a hello has made its machine present */
-  reported({ machine, instance }: Report, host: string): KnownMachine | undefined {
+  reported({ machine, instance }: Identity, host: string): KnownMachine | undefined {
     const { ids, rows } = this.#accepting;
     const row = rows.get(ids.of(machine, instance, host) ?? '');
     if (row) row.presentUntilMs = Math.max(row.presentUntilMs, this.#options.clock.now() + SILENT_MS);
@@ -232,7 +230,7 @@ export class MachineTable {
   expire(isAhead = false): void {
     const { clock, tracker } = this.#options;
     if (!isAhead && clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
-    if (clock.now() - this.#lookedAtMs >= SAVE_MS) this.#readForgotten();
+    if (clock.now() - this.#forgottenReadAtMs >= SAVE_MS) this.#readForgotten();
     this.#removeSilent();
     if (isAhead) for (const id of this.#unsaved.keys()) if (!this.get(id)) this.#unsaved.delete(id);
     for (const [id, row] of this.#accepting.rows) {
@@ -271,7 +269,7 @@ export class MachineTable {
   }
 
   #readForgotten(): void {
-    this.#lookedAtMs = this.#options.clock.now();
+    this.#forgottenReadAtMs = this.#options.clock.now();
     const forgotten = this.#options.seen?.readForgotten() ?? new Set<string>();
     // These count again, although the file does not say so yet.
     for (const { machine } of this.#unsaved.values()) forgotten.delete(machine);

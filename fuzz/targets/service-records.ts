@@ -41,7 +41,7 @@ export const serviceRecords: Target = {
     });
   },
   check(input) {
-    const resolved = new ServiceResolver(TYPE, () => {}).hear(input, '192.0.2.1');
+    const resolved = new ServiceResolver(TYPE, () => {}).receive(input, '192.0.2.1');
     for (const { port, name, text } of [...servicesIn(recordsOf(input), TYPE), ...resolved]) {
       assert.ok(port > 0 && port <= 65_535);
       assert.ok([name, ...text].every((each) => typeof each === 'string'));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testScope } from '../runtime/testing/test-scope.ts';
-import { LOOK_MS, watchAddresses } from './address-watch.ts';
+import { POLL_MS, watchAddresses } from './address-watch.ts';
 
 test('reports new addresses, but not the loss of one', (t) => {
   const { scope, clock } = testScope(t);
@@ -14,7 +14,7 @@ test('reports new addresses, but not the loss of one', (t) => {
   );
   const become = (next: string[]) => {
     addresses = next;
-    clock.tick(2 * LOOK_MS);
+    clock.tick(2 * POLL_MS);
   };
   become(['2001:db8::1']);
   assert.deepEqual(seen, []);
@@ -34,6 +34,6 @@ test('reports that the machine was asleep, even if it has the same addresses', (
     (added) => seen.push(added),
   );
   clock.epochMs += 3_600_000;
-  clock.tick(2 * LOOK_MS);
+  clock.tick(2 * POLL_MS);
   assert.deepEqual(seen, [[]]);
 });

@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os';
 import type { Scope } from '../runtime/scope.ts';
 
 /** Node has no event for this, so look this often. A look takes a fraction of a millisecond. */
-export const LOOK_MS = 2_000;
+export const POLL_MS = 2_000;
 /** If this much time passed between two looks, the machine was asleep. */
 export const ASLEEP_MS = 60_000;
 
@@ -35,5 +35,5 @@ export function watchAddresses(
     lookedAtMs = nowMs;
     if (added.length > 0 || wasAsleep) changed(added);
   };
-  scope.every(LOOK_MS, look).unref();
+  scope.every(POLL_MS, look).unref();
 }

@@ -1,5 +1,5 @@
 import type { Logger } from '../runtime/logger.ts';
-import { LOOK_MS, reachableAddresses } from './address-watch.ts';
+import { POLL_MS, reachableAddresses } from './address-watch.ts';
 import { lastingAddresses } from './lan-addresses.ts';
 
 /**
@@ -19,7 +19,7 @@ export function warnOfLostAddresses(hosts: readonly string[], logger: Pick<Logge
     for (const host of missing) if (!gone.includes(host)) logger.warn(`this machine has the address ${host} again`);
     missing = gone;
   };
-  const timer = setInterval(look, LOOK_MS).unref();
+  const timer = setInterval(look, POLL_MS).unref();
   return () => clearInterval(timer);
 }
 

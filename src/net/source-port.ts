@@ -4,7 +4,7 @@
 import { codeOf } from '../runtime/coded-error.ts';
 import type { Scope } from '../runtime/scope.ts';
 import { type AddressFamily, familyOf } from './address.ts';
-import { LOOK_MS } from './address-watch.ts';
+import { POLL_MS } from './address-watch.ts';
 import { LOOPBACK } from './source-addresses.ts';
 import { type Closable, SocketSet } from './udp/socket-set.ts';
 
@@ -63,7 +63,7 @@ async function openOnce<Socket extends Closable & { readonly port: number }>(
     sockets.close();
     throw failures.find(isInUse) ?? failures[0];
   }
-  const retry = failures.length > 0 ? scope.every(LOOK_MS, () => void sockets.follow(hosts)).unref() : undefined;
+  const retry = failures.length > 0 ? scope.every(POLL_MS, () => void sockets.follow(hosts)).unref() : undefined;
   const close = () => {
     retry?.cancel();
     sockets.close();

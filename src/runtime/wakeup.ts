@@ -5,7 +5,7 @@ import type { Timer } from './clock.ts';
 import type { Scope } from './scope.ts';
 
 /** Changes that are not urgent cause a call at most this often. */
-export const NEWS_GAP_MS = 200;
+export const THROTTLE_MS = 200;
 
 export class Wakeup {
   readonly #scope: Scope;
@@ -21,8 +21,8 @@ export class Wakeup {
   }
 
   /** Asks for a call because something has changed. */
-  news(isUrgent = false): void {
-    this.at(isUrgent ? this.#scope.clock.now() : this.#calledAtMs + NEWS_GAP_MS);
+  notify(isUrgent = false): void {
+    this.at(isUrgent ? this.#scope.clock.now() : this.#calledAtMs + THROTTLE_MS);
   }
 
   /** Asks for a call at this time at the latest. Infinity asks for none. */

@@ -69,7 +69,7 @@ describe('two clusters on one port', { concurrency: 2 }, () => {
     await using old = await startSwarmkeeper({ program: await programOf(LAST_RELEASE) });
     const { cluster, group } = old.network;
     await using _ = await startCluster('theirs', group);
-    const place = { group, interfaces: ['127.0.0.1'], name: cluster, patienceMs: DEADLINE_MS };
+    const place = { group, interfaces: ['127.0.0.1'], name: cluster, timeoutMs: DEADLINE_MS };
     assert.deepEqual(await findTracker(place), { host: '127.0.0.1', port: old.clientPort });
   });
 

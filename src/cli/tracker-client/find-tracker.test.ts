@@ -46,7 +46,7 @@ function connectReply(transactionId: number): Uint8Array {
 test('returns the address from which a tracker answers in the group', async (t) => {
   const { group } = testNetwork();
   const port = await answerIn(t, group, connectReply);
-  assert.deepEqual(await findTracker({ group, interfaces, patienceMs: 30_000 }), { host: '127.0.0.1', port });
+  assert.deepEqual(await findTracker({ group, interfaces, timeoutMs: 30_000 }), { host: '127.0.0.1', port });
 });
 
 test('retries until a valid reply arrives, as during an election', async (t) => {
@@ -63,13 +63,13 @@ test('retries until a valid reply arrives, as during an election', async (t) => 
     asked = n;
     return replies[n - 1]?.(id);
   });
-  assert.deepEqual(await findTracker({ group, interfaces, patienceMs: 30_000 }), { host: '127.0.0.1', port });
+  assert.deepEqual(await findTracker({ group, interfaces, timeoutMs: 30_000 }), { host: '127.0.0.1', port });
   assert.ok(asked >= replies.length, `${asked} requests`);
 });
 
 test('says where it searched and what to do if nothing answers', async () => {
   const { group } = testNetwork();
-  await assert.rejects(findTracker({ group, interfaces, patienceMs: 50 }), {
+  await assert.rejects(findTracker({ group, interfaces, timeoutMs: 50 }), {
     code: 'NO_TRACKER',
     message: new RegExp(
       `no tracker answers in group ${group.host}:${group.port} on 127.0.0.1, by broadcast .*: start one with .* or name an`,

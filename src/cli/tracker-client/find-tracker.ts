@@ -4,8 +4,8 @@ import type { TrackerAddress } from '../options/option-values.ts';
 import { printError } from '../terminal/output.ts';
 
 export interface FindOptions extends ClusterLookup {
-  readonly patienceMs?: number | undefined;
-  /** Gives up within a second if nothing answers, in place of `patienceMs`. */
+  readonly timeoutMs?: number | undefined;
+  /** Gives up within a second if nothing answers, in place of `timeoutMs`. */
   readonly isBrief?: boolean | undefined;
 }
 
@@ -14,11 +14,11 @@ export interface FindOptions extends ClusterLookup {
  * @throws {CommandError} NO_TRACKER if nothing answers in time
  * @throws {TrackerError} BAD_INTERFACE if no interface can be used
  */
-export async function findTracker({ patienceMs, isBrief, ...lookup }: FindOptions): Promise<TrackerAddress> {
+export async function findTracker({ timeoutMs, isBrief, ...lookup }: FindOptions): Promise<TrackerAddress> {
   // A brief search runs beside a peer, which gives this warning itself.
   const onBlocked = isBrief ? undefined : ({ message }: { message: string }) => printError(`swarmkeeper: ${message}`);
   try {
-    return await locateTracker({ ...lookup, onBlocked }, isBrief ? 'brief' : patienceMs);
+    return await locateTracker({ ...lookup, onBlocked }, isBrief ? 'brief' : timeoutMs);
   } catch (cause) {
     const { code, message } = cause as Error & { code?: string };
     if (code !== 'NO_TRACKER') throw cause;

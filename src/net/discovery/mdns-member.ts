@@ -53,7 +53,7 @@ export class MdnsMember {
       host: on.address,
       ttl: MDNS_IP_TTL,
       maxUnsent: MAX_UNSENT,
-      onDatagram: (datagram, host, port) => member.#hear(datagram, host, port),
+      onDatagram: (datagram, host, port) => member.#receive(datagram, host, port),
       onSentToGroup: (error) => member.#sent(error),
     });
     return member;
@@ -77,7 +77,7 @@ export class MdnsMember {
     this.#stopDoubting();
   }
 
-  #hear(datagram: Uint8Array, host: string, port: number): void {
+  #receive(datagram: Uint8Array, host: string, port: number): void {
     const { on, onDatagram, onTrouble } = this.#options;
     const isEcho = host === on.address;
     // The system passes datagrams of all interfaces to each socket of the group.

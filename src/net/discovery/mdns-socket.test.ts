@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Scope } from '../../runtime/scope.ts';
 import { MAX_NOTICE_BYTES } from './mdns-notice.ts';
-import { type Heard, MdnsSocket } from './mdns-socket.ts';
+import { type MdnsMessage, MdnsSocket } from './mdns-socket.ts';
 import { SYSTEM_MULTICAST } from './multicast-network.ts';
 import type { MulticastSocketOptions } from './multicast-socket.ts';
 import { advertise } from './service-discovery.ts';
@@ -17,7 +17,7 @@ async function open(t: TestContext, domain: string) {
 }
 
 const newDomain = () => `${randomBytes(6).toString('hex')}.local`;
-const next = (mdns: MdnsSocket, topic: string) => new Promise<Heard>((resolve) => mdns.on(topic, resolve));
+const next = (mdns: MdnsSocket, topic: string) => new Promise<MdnsMessage>((resolve) => mdns.on(topic, resolve));
 
 test('a question reaches the other sockets of its domain and topic, and their answer comes back', async (t) => {
   const domain = newDomain();

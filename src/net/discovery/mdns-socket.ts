@@ -28,7 +28,7 @@ const RESOLVE_MS = 2_000;
  * A question or an answer of another socket, on this machine or another one. Anybody in the network can forge all of
  * it.
  */
-export interface Heard {
+export interface MdnsMessage {
   readonly kind: 'question' | 'answer';
   readonly data: Uint8Array;
   /** The sender's address, on a link of this machine. A link-local IPv6 address has its zone. */
@@ -79,11 +79,11 @@ export class MdnsSocket {
   readonly #options: MdnsSocketOptions;
   readonly #scope: Scope;
   readonly #sender: Buffer;
-  readonly #topics = new Map<string, Emitter<Heard>>();
+  readonly #topics = new Map<string, Emitter<MdnsMessage>>();
   readonly #responses = new Emitter<HeardResponse>();
   /** The IDs of the last messages. */
   readonly #seen = new RecentMap<string, true>(MAX_SEEN);
-  readonly #heard: Quota;
+  readonly #received: Quota;
   readonly #openings = new Queue();
   #links: Link[] = [];
   #routesTimer: Timer | undefined;
@@ -95,7 +95,7 @@ export class MdnsSocket {
     this.#options = options;
     this.#scope = options.scope.child();
     this.#sender = this.#scope.random.bytes(SENDER_BYTES);
-    this.#heard = new Quota(HEARD, this.#scope.clock);
+    this.#received = new Quota(HEARD, this.#scope.clock);
     // This runs after an opening that is under way.
     this.#scope.defer(() => this.#closeLinks());
     this.moved();
@@ -106,7 +106,7 @@ export class MdnsSocket {
     return this.#scope;
   }
 
-  /** What others see as `Heard.sender`. */
+  /** What others see as `MdnsMessage.sender`. */
   get sender(): string {
     return this.#sender.toString('hex');
   }
@@ -125,7 +125,7 @@ export class MdnsSocket {
    * Calls the listener once for each question and answer of a topic, except for those of this socket.
    * @returns a function that removes the listener
    */
-  on(topic: string, listener: (heard: Heard) => void): () => void {
+  on(topic: string, listener: (received: MdnsMessage) => void): () => void {
     const emitter = this.#topics.get(topic) ?? new Emitter();
     this.#topics.set(topic, emitter);
     return emitter.on(listener);
@@ -229,7 +229,7 @@ export class MdnsSocket {
     const main = onTrouble && mainOf(usable, network.lanAddresses?.() ?? []);
     const opened = usable.map(async (on) => {
       let link: Link | undefined;
-      const onDatagram = (datagram: Uint8Array, host: string) => link && this.#hear(datagram, host, link);
+      const onDatagram = (datagram: Uint8Array, host: string) => link && this.#receive(datagram, host, link);
       const options = { on, onDatagram, network, scope, onTrouble: on === main ? onTrouble : undefined };
       const socket = await MdnsMember.open(options).catch((error: Error) => {
         scope.logger.debug(`no multicast DNS on ${on.card}: ${error.message}`);
@@ -285,9 +285,9 @@ export class MdnsSocket {
       on.family === 'IPv6' ? ofIpv6 : encodeNotice({ kind, topic, id, data, address: on.address }, domain);
   }
 
-  #hear(datagram: Uint8Array, from: string, link: Link): void {
+  #receive(datagram: Uint8Array, from: string, link: Link): void {
     // The system passes datagrams of all interfaces to each socket of the group. Only the interface's own counts.
-    if (!link.on.reaches(from) || !this.#heard.take(from)) return;
+    if (!link.on.reaches(from) || !this.#received.take(from)) return;
     const message = readDnsMessage(datagram);
     if (!message) return;
     if (message.type === 'response') this.#responses.emit({ datagram, from, on: link.on });
@@ -301,8 +301,8 @@ export class MdnsSocket {
     if (!this.#isNew(id.toString('hex'))) return;
     const host = address === undefined || link.on.family === 'IPv4' ? from : withZoneOf(address, from);
     const answer = (reply: Uint8Array) => link.socket.send(this.#notice('answer', topic, reply)(link.on));
-    const heard = { kind, data, host, sender: sender.toString('hex'), card: link.on.card, answer };
-    emitter.emit(heard);
+    const received = { kind, data, host, sender: sender.toString('hex'), card: link.on.card, answer };
+    emitter.emit(received);
   }
 
   #isNew(id: string): boolean {

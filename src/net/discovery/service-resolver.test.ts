@@ -23,20 +23,20 @@ function open() {
     new TestClock(),
   );
   const hear = (record: Answer, from = ROUTER) =>
-    resolver.hear(dns.encode({ type: 'response', answers: [record] }), from);
+    resolver.receive(dns.encode({ type: 'response', answers: [record] }), from);
   return { resolver, asked, hear };
 }
 
 test('a whole reply names the address in its records, not its sender, and causes no question', () => {
   const { resolver, asked } = open();
-  assert.deepEqual([resolver.hear(REPLY, ROUTER), asked], [FOUND, []]);
+  assert.deepEqual([resolver.receive(REPLY, ROUTER), asked], [FOUND, []]);
 });
 
 test('services of one machine that have the same name stay apart', () => {
   const { resolver } = open();
   const other = { ...SERVICE, port: 7000, text: ['group=2'] };
-  resolver.hear(REPLY, ROUTER);
-  assert.deepEqual(resolver.hear(replyOf(other), ROUTER), [{ ...other, address: '192.0.2.1' }]);
+  resolver.receive(REPLY, ROUTER);
+  assert.deepEqual(resolver.receive(replyOf(other), ROUTER), [{ ...other, address: '192.0.2.1' }]);
 });
 
 test('asks once for each record that a reply lacks, and takes the rest only from the same sender', () => {

@@ -31,7 +31,7 @@ export class ServiceResolver {
   }
 
   /** Returns the services that the datagram describes, alone or with the earlier ones of its sender. */
-  hear(datagram: Uint8Array, from: string): WholeService[] {
+  receive(datagram: Uint8Array, from: string): WholeService[] {
     const heard = recordsOf(datagram);
     // Two services of one machine may have the same name, so their records must not be mixed without need.
     const whole = this.#wholeIn(heard);

@@ -8,7 +8,6 @@ import { EncryptingTransport, type EncryptionMode } from '../base/encryption/enc
 import { PskTls } from '../base/encryption/psk-tls.ts';
 import { SentKeys } from '../base/encryption/sent-keys.ts';
 import { unwantedFiles } from '../base/file-choice.ts';
-import { FILE_POLICIES, type OnEdit } from '../base/file-policy.ts';
 import { newPeerId } from '../base/new-peer-id.ts';
 import type { PeerLink, PeerLinkEvents, PeerListener, PeerTransport } from '../base/transport/peer-transport.ts';
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
@@ -25,7 +24,7 @@ import { Handshakes } from '../swarm/connecting/handshakes.ts';
 import { IncomingHandshakes } from '../swarm/connecting/incoming-handshakes.ts';
 import type { Traffic } from '../swarm/connections.ts';
 import type { Download } from '../swarm/download.ts';
-import type { DownloadOptions } from '../swarm/download-options.ts';
+import type { DownloadOptions, OnEdit } from '../swarm/download-options.ts';
 import { RateLimiter } from '../swarm/exchange/rate-limiter.ts';
 import { SpeedMeter } from '../swarm/exchange/speed-meter.ts';
 import { MetadataFetch } from '../swarm/metadata-fetch.ts';
@@ -278,7 +277,7 @@ export class DownloadManager implements ContentHost {
         server: this.#blobServer,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
         earlier: () => this.#earlier(content, 'manifest'),
-        addPeers: (peers) => content.addPeers(peers.map((peer) => ({ ...peer, isHearsay: true, isWaiting: true }))),
+        addPeers: (peers) => content.addPeers(peers.map((peer) => ({ ...peer, isFromPeer: true, isWaiting: true }))),
       },
       onEdit: choices?.onEdit ?? this.#defaultOnEdit(choices !== undefined),
       content,
@@ -378,7 +377,8 @@ export class DownloadManager implements ContentHost {
   }
 
   #defaultOnEdit(isRequested: boolean): OnEdit {
-    return FILE_POLICIES[isRequested || !this.#options.remembers ? 'get' : 'peer'].onEdit;
+    // Nobody is there to decide about a download that the peer opens again by itself.
+    return isRequested || !this.#options.remembers ? 'pause' : 'keep';
   }
 
   async #openFiles({ sha1, scope, versions }: PeerContent, options: AddOptions): Promise<OpenContent | undefined> {

@@ -29,11 +29,11 @@ export function stopOf(desired: DesiredState, { hasTorrent, download }: ContentF
   const searches = mode === 'run' || mode === 'preview';
   const isPaused = download ? mode !== 'run' && !desired.wantsCheck : !searches && !hasTorrent;
   if (isPaused) return { to: { name: 'paused' }, because: 'the user wants it so' };
-  return isHeldByUpdate(desired, download) ? { to: REPLACED, because: 'an update replaces it' } : undefined;
+  return isBeingReplaced(desired, download) ? { to: REPLACED, because: 'an update replaces it' } : undefined;
 }
 
 /** A finished download keeps seeding while it is being replaced. */
-export function isHeldByUpdate(desired: DesiredState, download: Download | undefined): boolean {
+export function isBeingReplaced(desired: DesiredState, download: Download | undefined): boolean {
   return desired.isReplaced && download?.files.mayGrow === true;
 }
 

@@ -32,7 +32,7 @@ import { ContentLoop, type LoopedContent } from './content-loop.ts';
 import type { AddOptions, AskedVisibility, PeerContentOptions, PreviewMode, StartMode } from './content-options.ts';
 import { type ContentState, isStopped, type OpenFile, openFileOf, problemOf, shownState } from './content-state.ts';
 import { type ExpectedTorrent, requireExpected } from './expected-torrent.ts';
-import { isHeldByUpdate, stopOf } from './next-state.ts';
+import { isBeingReplaced, stopOf } from './next-state.ts';
 import { type ContentStall, StallWatch } from './stall.ts';
 
 export type { AddOptions, ContentState, PeerContentOptions, PeerSources, StartMode };
@@ -203,8 +203,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   }
 
   /** Whether it must stay stopped, because it is unfinished and is being replaced. */
-  get isHeldByUpdate(): boolean {
-    return isHeldByUpdate(this.#loop.desired, this.#download);
+  get isBeingReplaced(): boolean {
+    return isBeingReplaced(this.#loop.desired, this.#download);
   }
 
   /** Whether its staged files are being put in place. */

@@ -341,7 +341,7 @@ export class Connections implements SessionOwner, LinkOwner {
   }
 
   peersTold(peers: readonly PeerEndpoint[]): void {
-    for (const { host, port } of peers) this.candidates.add({ host, port, isHearsay: true });
+    for (const { host, port } of peers) this.candidates.add({ host, port, isFromPeer: true });
   }
 
   *knownPeers(receiver: PeerSession): IterableIterator<ExchangedPeer> {

@@ -1,6 +1,5 @@
 import type { ContentFile, FileTable } from '../../bittorrent/files/file-table.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import type { OnEdit } from '../base/file-policy.ts';
 import type { OpenContent } from '../store/messages/storage-messages.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import type { Storage } from '../store/storage.ts';
@@ -8,6 +7,15 @@ import type { ManifestSetting } from './blobs/manifest-exchange.ts';
 import type { ConnectionsOptions } from './connections.ts';
 import type { DownloadOwner } from './download-status.ts';
 import type { SessionVersion } from './versions/version-keeper.ts';
+
+/** What happens to a downloaded file that the user has edited. */
+export type OnEdit =
+  /** The download pauses until the user decides. */
+  | 'pause'
+  /** The edited file gets another name, and the published one takes its place. */
+  | 'rename'
+  /** The edit stays where it is. It is renamed only if a new version changes that file too. */
+  | 'keep';
 
 /** What the user can choose for a download. `ContentList.download` passes this object on to the `Download` as it is. */
 export interface DownloadChoices {

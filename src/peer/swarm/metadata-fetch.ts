@@ -365,7 +365,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
       },
       port: () => (isPrivate ? undefined : port),
       referred: (peers) => {
-        for (const peer of peers) candidates.add({ ...peer, isHearsay: true, isWaiting: true });
+        for (const peer of peers) candidates.add({ ...peer, isFromPeer: true, isWaiting: true });
         dial();
       },
       found: async (bytes, _, channel) => {

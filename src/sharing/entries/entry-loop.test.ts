@@ -29,7 +29,7 @@ async function testLoop(t: TestContext) {
       await work();
       seen.steps--;
     },
-    lookAgain: requireNoStep,
+    recheck: requireNoStep,
     stop() {
       requireNoStep();
       started.delete(this);

@@ -204,7 +204,7 @@ export class EntryLoop {
     if (isNew) {
       source.start(this.#started);
       this.#changed();
-    } else source.lookAgain();
+    } else source.recheck();
     while (!steps.isClosed) await source.step(steps);
     await steps.close();
     this.#steps = undefined;
@@ -245,7 +245,7 @@ export class EntryLoop {
     // Only the repair may touch the files that have stopped a content.
     if (isRepair && content?.reason !== undefined) return;
     // A download that an update replaces must not move, nor keep a permission to overwrite files later.
-    await contents.resume(sha1, isRepair || content?.isHeldByUpdate ? {} : options);
+    await contents.resume(sha1, isRepair || content?.isBeingReplaced ? {} : options);
   }
 
   /** Passes the status on to the log, the publisher, the listeners of the contents and the next run. */

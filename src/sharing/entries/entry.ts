@@ -2,11 +2,11 @@
 // changes with each version. The entry keeps its ID until the user removes it.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { FilePolicy } from '../../peer/base/file-policy.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { WantedContent } from '../../peer/content/wanted-content.ts';
 import { type Place, pathOfPlace } from '../../peer/disk/place.ts';
 import type { PlacedRecord } from '../../peer/store/database/version-records.ts';
+import type { FilePolicy } from '../base/file-policy.ts';
 import type { Dropped } from '../update/stage/locked-place.ts';
 import type { UpdateStatus } from '../update/stage/update-status.ts';
 import type { UpdateOptions } from '../update/update-job.ts';

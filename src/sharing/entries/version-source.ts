@@ -90,7 +90,7 @@ export interface VersionSource {
   /** Like `stop`, but permanently. */
   close(): void;
   /** Called before the next step, if a task of the entry has aborted the last one. */
-  lookAgain(): void;
+  recheck(): void;
   /** Called if the user resumes. @returns true if it will restore the files, so that no content may resume */
   restore?(signal: AbortSignal, keepsEdits?: boolean): Promise<boolean>;
   /** Gets each status that the user sees. */

@@ -6,12 +6,12 @@
 
 import { join } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { FILE_POLICIES, type FilePolicy } from '../../peer/base/file-policy.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { WantedContent } from '../../peer/content/wanted-content.ts';
 import { unmountedError } from '../../peer/disk/mount-points.ts';
 import { hiddenName, type Place, pathOfPlace, workFoldersOf } from '../../peer/disk/place.ts';
 import type { PlacedRecord } from '../../peer/store/database/version-records.ts';
+import { FILE_POLICIES, type FilePolicy } from '../base/file-policy.ts';
 import { mayExist } from '../base/may-exist.ts';
 import type { HandOver } from '../update/stage/hand-over.ts';
 import type { Dropped } from '../update/stage/locked-place.ts';

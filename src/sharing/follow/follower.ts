@@ -5,7 +5,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { fileFilter } from '../../peer/base/file-filter.ts';
-import { FILE_POLICIES } from '../../peer/base/file-policy.ts';
 import type { Version } from '../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { Audience } from '../../peer/discovery/network/audience.ts';
@@ -14,6 +13,7 @@ import { Backoff } from '../../runtime/backoff.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import type { PlacedEntry } from '../entries/entry.ts';
 import { joinKept, keptList } from '../entries/kept-list.ts';
 import {
@@ -146,7 +146,7 @@ export class Follower implements VersionSource {
 
   readonly wake = this.#notifier.notify;
 
-  lookAgain(): void {
+  recheck(): void {
     this.wake();
   }
 
@@ -246,7 +246,7 @@ export class Follower implements VersionSource {
       await this.#fetch(newest, signal);
     } else if (await this.#fallBack(signal)) {
       // The newest version follows when this one has arrived, or is starved too.
-    } else if (content?.isHeldByUpdate) {
+    } else if (content?.isBeingReplaced) {
       // The user has begun another update, whose end wakes the loop.
     } else if (content?.isPausedByHand) {
       // An earlier run has ended in the middle of a pause or a resume.

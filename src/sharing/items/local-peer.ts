@@ -202,7 +202,7 @@ export class LocalPeer implements PeerControl {
     await this.#allowHere([first, ...others]);
     const isPaused = (sha1: string) => {
       const { state, reason, following } = this.#statuses.get(sha1) ?? {};
-      return state === 'paused' && reason === null && !following && !this.#peer.contents.get(sha1)?.isHeldByUpdate;
+      return state === 'paused' && reason === null && !following && !this.#peer.contents.get(sha1)?.isBeingReplaced;
     };
     await Promise.all([this.#resume(first, options), ...others.filter(isPaused).map((sha1) => this.#resume(sha1, {}))]);
   }

@@ -67,6 +67,14 @@ export function answersTo(machine: Named, target: string): boolean {
   return targetsOf(machine).has(target.toLowerCase());
 }
 
+/** Returns whether a text is the name or the address of a machine, in a form that `--to` takes. */
+export function isCalled({ name, host }: { readonly name: string; readonly host: string }, text: string): boolean {
+  const target = sentAs(text);
+  return (
+    isSameAddress(host, text) || (target.toLowerCase() !== ALL_MACHINES && answersTo({ name, labels: [] }, target))
+  );
+}
+
 export function hasSameLabels(one: Named, other: Named): boolean {
   const textOf = ({ labels }: Named) =>
     labels

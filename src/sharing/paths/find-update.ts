@@ -3,13 +3,13 @@
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import { FILE_POLICIES } from '../../peer/base/file-policy.ts';
 import { succession, type Version } from '../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { WantedContent } from '../../peer/content/wanted-content.ts';
 import { visibleName } from '../../peer/store/database/saved-name.ts';
 import { PUBLISHER_VERDICT_MS } from '../../peer/swarm/versions/publisher-check.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import type { PlacedEntry } from '../entries/entry.ts';
 import type { PathParts } from '../entries/path-parts.ts';
 import { UpdateError } from '../update/switch/update-error.ts';

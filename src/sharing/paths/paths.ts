@@ -2,7 +2,6 @@
 // the source of a path then runs in that entry's loop.
 
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import { FILE_POLICIES } from '../../peer/base/file-policy.ts';
 import type { ResumeOptions } from '../../peer/content/content-list.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { WantedContent } from '../../peer/content/wanted-content.ts';
@@ -12,6 +11,7 @@ import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import { visibleName } from '../../peer/store/database/saved-name.ts';
 import { toStoreError } from '../../peer/store/messages/storage-messages.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import { Entries } from '../entries/entries.ts';
 import { type Entry, type EntryParts, PlacedEntry } from '../entries/entry.ts';
 import { EntryRecords } from '../entries/entry-record.ts';
@@ -180,7 +180,7 @@ export class Paths {
     const sourced = this.#sources.entryOf(sha1);
     if (sourced && (await sourced.loop.resume(options))) return;
     const { path, next } = this.entries.withSha1(sha1) ?? {};
-    if (contents.get(sha1)?.isHeldByUpdate && next !== undefined) {
+    if (contents.get(sha1)?.isBeingReplaced && next !== undefined) {
       throw new UpdateError('IN_USE', `an update replaces ${path}; wait for it, or remove ${next}`);
     }
     // The end of a pause does not ask for the files that the user has modified.

@@ -269,7 +269,7 @@ export class ContentOffers {
     const over = Promise.withResolvers<void>();
     const check = () => (remainingMs() > 0 ? wakeup.at(scope.clock.now() + remainingMs()) : over.resolve());
     const wakeup: Wakeup = new Wakeup(scope, check);
-    scope.defer(this.table.changes.on((machine) => wakeup.news(machine === undefined)));
+    scope.defer(this.table.changes.on((machine) => wakeup.notify(machine === undefined)));
     check();
     await untilAborted(over.promise, scope.signal).finally(() => scope.close());
     if (remainingMs() < -OVERDUE_MS) await this.#scope.sleep(OVERDUE_MS);

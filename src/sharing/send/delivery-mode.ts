@@ -1,6 +1,6 @@
 // What a delivery does about an earlier one of the same path. README.md has the table.
 
-import { FILE_POLICIES } from '../../peer/base/file-policy.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import type { UpdateStyle } from '../update/stage/staged-update.ts';
 
 export const DELIVERY_MODES = ['plain', 'update', 'keep-edits', 'follow'] as const;

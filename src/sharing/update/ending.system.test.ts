@@ -77,7 +77,7 @@ for (const [what, entries] of Object.entries(LATER)) {
       await isHeld;
       before(t, VersionedPath.prototype, 'update', (_, { version }) => {
         // Any peer may name it to the download first.
-        for (const call of starts.calls) call.this.versions.hear(encodeVersion(version));
+        for (const call of starts.calls) call.this.versions.receive(encodeVersion(version));
         overtaken.resolve();
       });
 

@@ -2,12 +2,12 @@
 
 import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import { FILE_POLICIES } from '../../peer/base/file-policy.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { stateTable } from '../../peer/disk/state-table.ts';
 import { parsedState, type StoredState } from '../../peer/disk/stored-state.ts';
 import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import { torrentNameOf } from './file-hashes.ts';
 import type { UrlMeeting } from './meeting.ts';
 import type { UrlJob, UrlParts, UrlPlace } from './url-job.ts';

@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import type { OnReplaced } from '../../peer/base/file-policy.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import { checkedName } from '../../peer/content/wanted-content.ts';
 import { storableName } from '../../peer/disk/disk-names.ts';
@@ -14,6 +13,7 @@ import { shownUrl } from '../../peer/swarm/web/web-error.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
+import type { OnReplaced } from '../base/file-policy.ts';
 import { openList } from './digests/open-list.ts';
 import { askForEither, askForFile } from './server/first-reply.ts';
 import { Reply } from './server/reply.ts';

@@ -140,7 +140,7 @@ async function getOne(
   const onFound = (message: string) => watchedTerminal() && view.hint(message);
   const onWaiting = (message: string) => view.hint(message);
   let isRepeated = false;
-  const patiently = options.follow
+  const retrying = options.follow
     ? waitsForPublisher(text, options, view, signal, () => {
         startedMs = performance.now();
         isRepeated = true;
@@ -151,7 +151,7 @@ async function getOne(
   let arrival: Arrival | undefined;
   while (!arrival) {
     const start = () =>
-      patiently(() =>
+      retrying(() =>
         peer.get(request.text, { ...request, signal, givesUp: true, onWarning, onFound, onWaiting, isRepeated }),
       );
     const download = await (versions ? versions.whenPossible(start, signal, options.timeout) : start());
@@ -160,7 +160,7 @@ async function getOne(
     else if (!peer.isOnlyFile(download.sha1)) view.show(peer.content(download.sha1));
     const onProgress = isWebUrl(text) ? urlReporter.update : undefined;
     try {
-      arrival = await patiently(() => arrivalOf(download, { signal, onProgress, timeoutMs: options.timeout }));
+      arrival = await retrying(() => arrivalOf(download, { signal, onProgress, timeoutMs: options.timeout }));
     } catch (error) {
       if (!(error instanceof SupersededError)) throw error;
       view.warn(`${error.message}; downloading that`);

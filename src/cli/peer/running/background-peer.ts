@@ -134,7 +134,7 @@ async function startPeer(
     ...configArgs,
   ];
   const launching = { args, data, view, signal: options.signal, needsItsPort: '--api-port' in wanted };
-  const running = await launchPatiently(launching).catch((cause: CommandError) => {
+  const running = await launchWithRetries(launching).catch((cause: CommandError) => {
     if (earlier === '' || cause.code === 'INTERRUPTED') throw cause;
     const advice = `It had its earlier options, ${earlier}; \`swarmkeeper peer --background --fresh\` drops them`;
     throw new CommandError(cause.code, `${cause.message}. ${advice}`, { cause });
@@ -162,7 +162,7 @@ interface Launching {
 /** `isNew` is false if another command was faster. */
 type Launched = RunningPeer & { readonly isNew?: true };
 
-async function launchPatiently(launching: Launching): Promise<Launched> {
+async function launchWithRetries(launching: Launching): Promise<Launched> {
   const endMs = performance.now() + IN_USE_MS;
   for (let port: string[] = []; ;) {
     try {

@@ -2,7 +2,7 @@ import type { OfferView } from '../../../api/peer/peer-schemas.ts';
 import { nearestName } from '../../../runtime/text/nearest-name.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { isStartOfSha1 } from '../../../sharing/base/listed-entries.ts';
-import { isCalled } from '../../../sharing/items/machine-names.ts';
+import { isCalled } from '../../../sharing/machines/targets.ts';
 import { CommandError } from '../../command-error.ts';
 import { shortSha1 } from '../short-sha1.ts';
 

@@ -4,7 +4,7 @@
 import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
-import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
+import { firstAfter, THROTTLE_MS, Wakeup } from '../../../runtime/wakeup.ts';
 import type { MachineStatus } from '../../../sharing/base/peer-control.ts';
 import type { LocalPeer } from '../../../sharing/items/local-peer.ts';
 import { everywhere, NotEverywhereError } from '../../../sharing/send/deliveries/delivery-wait.ts';
@@ -82,7 +82,7 @@ export class SendToMachines {
     peer.deliveries.prepare();
     this.#scope.defer(peer.deliveries.changes.on(() => this.#changes.emit()));
     this.retried.on(() => this.#changes.emit());
-    this.#changes.on(() => this.#wakeup.news());
+    this.#changes.on(() => this.#wakeup.notify());
     if (purpose === 'wait') process.on('exit', failAtExit);
     if (purpose === 'follow') return;
     view.addLines((rows) =>
@@ -119,7 +119,7 @@ export class SendToMachines {
     const path = new DeliveredPath(this.#peer, content, retry);
     this.#sent.set(content.sha1, { path, sinceMs: this.#scope.clock.now(), told: new Map() });
     this.#view.watch(content.sha1, () => !path.isRetrying);
-    this.#wakeup.at(this.#scope.clock.now() + NEWS_GAP_MS);
+    this.#wakeup.at(this.#scope.clock.now() + THROTTLE_MS);
   }
 
   /** Returns whether another try follows the failure of a content. */

@@ -2,7 +2,7 @@
 
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import type { Delivery, MachineStatus } from '../../../sharing/base/peer-control.ts';
-import { isCalled } from '../../../sharing/items/machine-names.ts';
+import { isCalled } from '../../../sharing/machines/targets.ts';
 import { NotEverywhereError } from '../../../sharing/send/deliveries/delivery-wait.ts';
 import { isRemembered } from '../../../sharing/send/deliveries/is-remembered.ts';
 import { CommandError } from '../../command-error.ts';
@@ -27,7 +27,7 @@ export async function tellHandedOver(
   privateTo: readonly string[] = [],
 ): Promise<void> {
   const machines = await firstAnswers(delivery, privateTo);
-  for (const machine of machines.filter(isUnheard))
+  for (const machine of machines.filter(isUnanswered))
     if (machine.reason !== null && !machine.isAmbiguous) view.warn(silentLine(machine));
   if (machines.length > 0 && machines.every(({ mistake }) => mistake))
     view.warn('nothing is sent until you correct that');
@@ -44,7 +44,7 @@ async function firstAnswers(delivery: Delivery, privateTo: readonly string[]): P
   const mayBeRefused = ({ host, name }: MachineStatus) =>
     host === null && privateTo.some((target) => isCalled({ name, host: '' }, target));
   const onProgress = (all: readonly MachineStatus[]) => {
-    if (all.length > 0 && !all.some(isUnheard) && !all.some(mayBeRefused)) enough.abort();
+    if (all.length > 0 && !all.some(isUnanswered) && !all.some(mayBeRefused)) enough.abort();
   };
   try {
     return await delivery.completed({ signal: enough.signal, onProgress });
@@ -56,6 +56,6 @@ async function firstAnswers(delivery: Delivery, privateTo: readonly string[]): P
   }
 }
 
-function isUnheard(machine: MachineStatus): boolean {
+function isUnanswered(machine: MachineStatus): boolean {
   return machine.host === null && !isRemembered(machine);
 }

@@ -28,7 +28,7 @@ async function until(what: string, condition: () => boolean): Promise<void> {
 class End {
   readonly link: PeerLink;
   readonly chunks: Buffer[] = [];
-  heardBytes = 0;
+  receivedBytes = 0;
   drains = 0;
   closes: (PeerTransportError | undefined)[] = [];
 
@@ -41,7 +41,7 @@ class End {
       chunk: (bytes) => {
         assert.deepEqual(this.closes, [], 'a chunk arrived after the link closed');
         this.chunks.push(Buffer.from(bytes));
-        this.heardBytes += bytes.length;
+        this.receivedBytes += bytes.length;
       },
       drained: () => this.drains++,
       closed: (error) => this.closes.push(error),
@@ -100,7 +100,7 @@ export function peerTransportConformance(
         for (const [i, from] of cuts.slice(0, -1).entries()) end.link.write([bytes.subarray(from, cuts[i + 1])]);
         end.link.write([bytes.subarray(0, 5), bytes.subarray(5, 1000)]);
       }
-      await until('all arrived', () => [ours, theirs].every((end) => end.heardBytes === bytes.length + 1000));
+      await until('all arrived', () => [ours, theirs].every((end) => end.receivedBytes === bytes.length + 1000));
       for (const end of [ours, theirs]) {
         assert.ok(end.heard.equals(Buffer.concat([bytes, bytes.subarray(0, 1000)])));
       }
@@ -148,7 +148,7 @@ export function peerTransportConformance(
       t.after(() => closeSync(file));
       // After this much data the link has loaded the native calls that it needs to send files.
       ours.link.write([bytes]);
-      await until('the first arrived', () => theirs.heardBytes === bytes.length);
+      await until('the first arrived', () => theirs.receivedBytes === bytes.length);
       theirs.link.pause();
       const expected = [bytes];
       let partly = 0;
@@ -165,7 +165,7 @@ export function peerTransportConformance(
       }
       theirs.link.resume();
       const all = Buffer.concat(expected);
-      await until('all arrived', () => theirs.heardBytes === all.length);
+      await until('all arrived', () => theirs.receivedBytes === all.length);
       assert.ok(theirs.heard.equals(all));
     });
 
@@ -182,7 +182,7 @@ export function peerTransportConformance(
       ours.start();
       ours.link.write([Buffer.from('early')]);
       await new Promise((resolve) => setTimeout(resolve, 20));
-      assert.equal(theirs.heardBytes, 0);
+      assert.equal(theirs.receivedBytes, 0);
       theirs.start();
       await until('it arrived', () => theirs.heard.toString() === 'early');
     });
@@ -193,7 +193,7 @@ export function peerTransportConformance(
       for (let i = 0; i < 20; i++) ours.link.write([Buffer.alloc(1000, i), Buffer.alloc(10)], () => done.push(i));
       ours.link.write([], () => done.push(20));
       await until('all done', () => done.length === 21);
-      await until('all there', () => theirs.heardBytes === 20 * 1010);
+      await until('all there', () => theirs.receivedBytes === 20 * 1010);
       assert.deepEqual(
         done.toSorted((a, b) => a - b),
         Array.from({ length: 21 }, (_, i) => i),
@@ -211,7 +211,7 @@ export function peerTransportConformance(
         ours.link.write([bytes.subarray(at - 5_000, at)], write);
       };
       for (let i = 0; i < 4; i++) write();
-      await until('all arrived', () => theirs.heardBytes === bytes.length);
+      await until('all arrived', () => theirs.receivedBytes === bytes.length);
       assert.ok(theirs.heard.equals(bytes));
     });
 
@@ -250,11 +250,11 @@ export function peerTransportConformance(
         return false;
       });
       const { drains } = ours;
-      const before = theirs.heardBytes;
+      const before = theirs.receivedBytes;
       await new Promise((resolve) => setTimeout(resolve, 50));
-      assert.ok(theirs.heardBytes - before <= 1024 * 1024, 'the link kept reading while paused');
+      assert.ok(theirs.receivedBytes - before <= 1024 * 1024, 'the link kept reading while paused');
       theirs.link.resume();
-      await until('all arrived', () => theirs.heardBytes === written);
+      await until('all arrived', () => theirs.receivedBytes === written);
       await until('it drained', () => ours.drains > drains);
       assert.equal(ours.link.unsentBytes, 0);
     });
@@ -262,7 +262,7 @@ export function peerTransportConformance(
     it('closes both ends once and sends nothing afterwards', async (t) => {
       const { ours, theirs } = await connected(t);
       ours.link.write([Buffer.from('last')]);
-      await until('it arrived', () => theirs.heardBytes === 4);
+      await until('it arrived', () => theirs.receivedBytes === 4);
       theirs.link.close();
       theirs.link.close();
       await until('both know', () => ours.closes.length === 1 && theirs.closes.length === 1);
@@ -342,7 +342,7 @@ export function peerTransportConformance(
         Array.from({ length: 50 }, async () => new End(await near.connect({ host, port: listener.port })).start()),
       );
       for (const [i, end] of ends.entries()) end.link.write([Buffer.alloc(100_000, i)]);
-      await until('all came back', () => ends.every((end) => end.heardBytes === 100_000));
+      await until('all came back', () => ends.every((end) => end.receivedBytes === 100_000));
       for (const [i, end] of ends.entries()) assert.ok(end.heard.equals(Buffer.alloc(100_000, i)));
       for (const end of ends) end.link.close();
       for (const link of echoes) link.close();

@@ -211,7 +211,7 @@ export class ClusterSockets {
     const ignoresIpv6 = !this.#isWide && this.#toGroup?.values().some((each) => !staysHere(each));
     const group = groupText(this.#lookup.group);
     this.#services ??= new ServiceResolver(TRACKER_SERVICE, (query) => this.#mdns?.send(query), this.#scope.clock);
-    for (const { port, text, address: host } of this.#services.hear(datagram, from)) {
+    for (const { port, text, address: host } of this.#services.receive(datagram, from)) {
       if (!text.includes(group) || (ignoresIpv6 && familyOf(host) === 6)) continue;
       if (!this.#network.isOnLink(host) && !mayAdvertise(host, from)) continue;
       const key = endpointKey({ host, port });

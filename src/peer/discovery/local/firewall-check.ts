@@ -2,7 +2,7 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { isVersionSwarm } from '../../../bittorrent/version-swarm.ts';
 import { isLoopback } from '../../../net/address.ts';
-import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsMessage, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -132,7 +132,7 @@ export class FirewallCheck implements PeerTransport {
     this.#watched.delete(key);
   }
 
-  #receive({ kind, data, host, card, answer }: Heard): void {
+  #receive({ kind, data, host, card, answer }: MdnsMessage): void {
     const message = parseNeighbourMessage(data);
     const own = this.#options.own.get(message?.wants?.[0] ?? '');
     if (message?.port === undefined || !own || message.to !== own.content.port) return;

@@ -1,6 +1,6 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { familyOf, isWildcard } from '../../../net/address.ts';
-import type { Heard } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsMessage } from '../../../net/discovery/mdns-socket.ts';
 import { Quota } from '../../../runtime/quota.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { ANY_HOST, type RequestSocket } from '../network/request-socket.ts';
@@ -56,7 +56,7 @@ export function serveList(network: Network, own: OwnContents, roster: Roster): v
     if (given !== token || after === undefined || !mdns.reaches(from.host) || !pages.take()) return;
     socket.send(encodeNeighbourMessage({ token, after, ...firstThatFit(own.after(after, from)) }), from);
   });
-  const answerFirstPage = async ({ data, host, card, answer }: Heard) => {
+  const answerFirstPage = async ({ data, host, card, answer }: MdnsMessage) => {
     const { port, port6, known = [], called = [] } = parseNeighbourMessage(data) ?? {};
     const page = firstThatFit(own.after('', { host, card }));
     const isAsked = page.contents.length > 0 ? !known.includes(mdns.sender) : called.includes(mdns.sender);

@@ -1,6 +1,6 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { familyOf } from '../../../net/address.ts';
-import type { Heard } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsMessage } from '../../../net/discovery/mdns-socket.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -27,7 +27,7 @@ const MAX_STAND_INS = 1_000;
 /** Another peer's question, as far as it concerns one content. */
 export interface Inquiry {
   readonly own: OwnContent;
-  readonly received: Heard;
+  readonly received: MdnsMessage;
   readonly endpoint: PeerEndpoint;
   /** The asker has met peers before, and still needs more. */
   readonly isRepeat: boolean;
@@ -79,7 +79,7 @@ export class MeetingAnswers {
 
   /** Another peer has answered these askers for the sha1s that it has and wants. */
   otherAnswered(
-    { host, card }: Heard,
+    { host, card }: MdnsMessage,
     askers: readonly string[],
     has: readonly string[],
     wants: readonly string[],

@@ -1,5 +1,5 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsMessage, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { KnownPeer } from '../../swarm/connecting/candidates.ts';
 import { type Inquiry, MeetingAnswers } from './meeting-answers.ts';
@@ -112,7 +112,7 @@ export class Meetings {
     });
   }
 
-  #receive(received: Heard): void {
+  #receive(received: MdnsMessage): void {
     const { port, has = [], wants = [], askers = [], isRepeat = false } = parseNeighbourMessage(received.data) ?? {};
     if (port === undefined) return;
     const { own: contents, mdns, roster } = this.#options;

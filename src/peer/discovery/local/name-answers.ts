@@ -1,5 +1,5 @@
 import { familyOf } from '../../../net/address.ts';
-import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsMessage, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { Allowance } from './allowance.ts';
@@ -61,7 +61,7 @@ export class NameAnswers {
     );
   }
 
-  #receiveQuestion(question: Heard): void {
+  #receiveQuestion(question: MdnsMessage): void {
     const { name, known = [], called = [] } = parseNeighbourMessage(question.data) ?? {};
     if (name === undefined || known.includes(this.#mdns.sender) || this.#allowance.waitMs > 0) return;
     const key = keyOf(question, name);
@@ -81,7 +81,7 @@ export class NameAnswers {
       this.#answerAfter(GATHER_MS + SPREAD_MS * this.#scope.random.next(), question, name);
   }
 
-  #receiveAnswer(received: Heard): void {
+  #receiveAnswer(received: MdnsMessage): void {
     if (this.#waiting.size === 0) return;
     const { name = '', contents = [] } = parseNeighbourMessage(received.data) ?? {};
     const key = keyOf(received, name);
@@ -90,7 +90,7 @@ export class NameAnswers {
     this.#stopWaiting(key);
   }
 
-  #answerAfter(waitMs: number, question: Heard, name: string): void {
+  #answerAfter(waitMs: number, question: MdnsMessage, name: string): void {
     const key = keyOf(question, name);
     if (this.#waiting.has(key) || this.#waiting.size >= MAX_REMEMBERED) return;
     const waiting = this.#scope.child();
@@ -99,7 +99,7 @@ export class NameAnswers {
     waiting.after(waitMs, () => waiting.soon(() => this.#answer(question, name, key))).unref();
   }
 
-  #answer(question: Heard, name: string, key: string): void {
+  #answer(question: MdnsMessage, name: string, key: string): void {
     this.#stopWaiting(key);
     if (this.#allowance.take())
       question.answer(encodeNeighbourMessage({ machine: this.#machine(), name, ...this.#pageOf(name, question) }));
@@ -110,7 +110,7 @@ export class NameAnswers {
     this.#waiting.delete(key);
   }
 
-  #pageOf(name: string, asker: Heard) {
+  #pageOf(name: string, asker: MdnsMessage) {
     return firstThatFit(this.#own.named(name, asker), Buffer.byteLength(name));
   }
 
@@ -132,7 +132,7 @@ export class NameAnswers {
 }
 
 /** An answer reaches only one card and one address family. */
-function keyOf({ card, host }: Heard, name: string): string {
+function keyOf({ card, host }: MdnsMessage, name: string): string {
   return `${card} ${familyOf(host)} ${name}`;
 }
 

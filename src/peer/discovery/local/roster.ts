@@ -2,7 +2,7 @@
 // to 300 ms each way and loses some (RFC 9119), and a quick answer says nothing about slower peers. So peers tell each
 // other who is there. A search then waits for exactly these peers, and asks them again until they have answered.
 
-import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsMessage, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -107,7 +107,7 @@ export class Roster {
     return Math.max(this.size, this.#scope.clock.now() < this.#peak.untilMs ? this.#peak.size : 0);
   }
 
-  /** The `Heard.sender` of every other peer. Undefined while some may be missing: at the start, or if it is full. */
+  /** The `MdnsMessage.sender` of every other peer. Undefined while some may be missing: at the start, or if it is full. */
   get present(): string[] | undefined {
     return this.#isWhole && this.#peers.size < MAX_ROSTER ? [...this.#peers.keys()] : undefined;
   }
@@ -172,7 +172,7 @@ export class Roster {
     call();
   }
 
-  #receive({ kind, data, sender, card }: Heard): void {
+  #receive({ kind, data, sender, card }: MdnsMessage): void {
     const { known, gone = [] } = parseNeighbourMessage(data) ?? {};
     for (const each of gone) this.#remove(each);
     if (this.#isMember && this.#isWhole && gone.includes(this.#mdns.sender)) this.#answerSoon(card, sender);
@@ -194,7 +194,7 @@ export class Roster {
   }
 
   /** A peer that has a content is there, even if its own messages about the roster were lost. */
-  #observe({ data, sender, card }: Heard): void {
+  #observe({ data, sender, card }: MdnsMessage): void {
     if (this.#peers.has(sender)) return;
     const { has, contents } = parseNeighbourMessage(data) ?? {};
     if (!has?.length && !contents?.length) return;

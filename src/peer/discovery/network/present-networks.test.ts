@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { type TestContext, test } from 'node:test';
-import { LOOK_MS } from '../../../net/address-watch.ts';
+import { POLL_MS } from '../../../net/address-watch.ts';
 import type { Router } from '../../../net/router-table.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
 import type { Audience } from './audience.ts';
@@ -143,10 +143,10 @@ test('a network without a router is not taken for one whose route is still to co
   await reconnect({ wlan0: NO_ROUTER });
   assert.deepEqual(offered(item), NOWHERE);
   await set({ wlan0: HOTEL });
-  await clock.advance(SETTLE_MS + LOOK_MS);
+  await clock.advance(SETTLE_MS + POLL_MS);
   assert.deepEqual(offered(item), NOWHERE);
   await reconnect({ wlan0: NO_ROUTER });
-  await clock.advance(SETTLE_MS + LOOK_MS);
+  await clock.advance(SETTLE_MS + POLL_MS);
   assert.deepEqual(offered(item), EVERYWHERE);
 });
 

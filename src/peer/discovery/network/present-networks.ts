@@ -1,5 +1,5 @@
 import { familyOf, isWildcard, withoutZone } from '../../../net/address.ts';
-import { ASLEEP_MS, LOOK_MS } from '../../../net/address-watch.ts';
+import { ASLEEP_MS, POLL_MS } from '../../../net/address-watch.ts';
 import { type InterfaceChoice, localInterfaces } from '../../../net/discovery/local-interfaces.ts';
 import type { Card, Router, RouterTable } from '../../../net/router-table.ts';
 import type { Timer } from '../../../runtime/clock.ts';
@@ -89,7 +89,7 @@ export class PresentNetworks {
       .map((card) => ({ ...card, linkChanges: this.#routers?.linkChanges(card.name) ?? '' }));
     const cardsText = JSON.stringify(outer);
     // Even a short sleep may have taken the machine to a network with the same addresses.
-    const mayAsk = gapMs > 2 * LOOK_MS || cardsText !== this.#cardsText || clock.now() >= this.#askAtMs;
+    const mayAsk = gapMs > 2 * POLL_MS || cardsText !== this.#cardsText || clock.now() >= this.#askAtMs;
     const routers = this.#routers?.read(outer, mayAsk);
     const stays = outer.map((card) => {
       const facts = { ...card, router: routers?.get(card.name) };
@@ -107,7 +107,7 @@ export class PresentNetworks {
     const loopbackCards = cards.filter((card) => !isOuter(card)).map(({ name }) => name);
     this.#note({ stays, used, loopbackCards, sinceUnixMs: Math.round(unixMs) });
     this.#nextPoll?.cancel();
-    const waitMs = used.every(({ isSettled }) => isSettled) ? LOOK_MS : FRESH_MS;
+    const waitMs = used.every(({ isSettled }) => isSettled) ? POLL_MS : FRESH_MS;
     if (!this.#scope.isClosed) this.#nextPoll = this.#scope.after(waitMs, () => this.#poll()).unref();
   }
 

@@ -123,7 +123,7 @@ describe('A manifest', () => {
     let number = 0;
     const sign = () => {
       const version = testVersion(++number, { sha1: content.sha1, by: 'stranger' });
-      content.versions.hear(encodeVersion(version), { host: '10.0.0.99', port: 1 });
+      content.versions.receive(encodeVersion(version), { host: '10.0.0.99', port: 1 });
     };
     sign();
     download.manifest.holdsRequests();

@@ -8,7 +8,7 @@ import {
   MAX_CANDIDATES,
   MAX_EARLY_TRIES,
   MAX_FAILURES,
-  MAX_HEARSAY,
+  MAX_FROM_PEERS,
   RETRY_MS,
 } from './candidates.ts';
 
@@ -71,15 +71,15 @@ describe('Candidates', () => {
 
   it('are tried in turns with those that peers told us of, which cannot fill the table', () => {
     const candidates = new Candidates();
-    for (let i = 0; i < MAX_CANDIDATES; i++) candidates.add({ ...at(`told-${i}`), isHearsay: true });
-    assert.equal(candidates.size, MAX_HEARSAY);
+    for (let i = 0; i < MAX_CANDIDATES; i++) candidates.add({ ...at(`told-${i}`), isFromPeer: true });
+    assert.equal(candidates.size, MAX_FROM_PEERS);
     for (const host of ['a', 'b', 'told-9']) assert.equal(candidates.add(at(host)), host !== 'told-9');
     const tried = Array.from({ length: 7 }, () => candidates.next(0)?.host);
     assert.deepEqual(tried, ['told-9', 'told-0', 'a', 'told-1', 'b', 'told-2', 'told-3']);
     candidates.forget(at('told-0'));
-    assert.equal(candidates.add({ ...at('new'), isHearsay: true }), true);
-    assert.equal(candidates.add({ ...at('newer'), isHearsay: true }), true, 'told-9 no longer counts');
-    assert.equal(candidates.add({ ...at('newest'), isHearsay: true }), false);
+    assert.equal(candidates.add({ ...at('new'), isFromPeer: true }), true);
+    assert.equal(candidates.add({ ...at('newer'), isFromPeer: true }), true, 'told-9 no longer counts');
+    assert.equal(candidates.add({ ...at('newest'), isFromPeer: true }), false);
   });
 
   it('are limited in number', () => {

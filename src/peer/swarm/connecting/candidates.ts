@@ -9,7 +9,7 @@ import { failureReason } from '../../base/transport/failure-reason.ts';
 /** Peer addresses kept for one content. */
 export const MAX_CANDIDATES = 2000;
 /** The part of them that peers may fill with addresses of others. */
-export const MAX_HEARSAY = MAX_CANDIDATES / 2;
+export const MAX_FROM_PEERS = MAX_CANDIDATES / 2;
 /** An address is forgotten after this many failures in a row, unless the user named it. */
 export const MAX_FAILURES = 7;
 /**
@@ -43,7 +43,7 @@ export interface KnownPeer extends PeerEndpoint {
    */
   readonly isNamed?: boolean;
   /** True if only another peer told us of it (BEP 11). It may be wrong, and one peer can tell of thousands. */
-  readonly isHearsay?: boolean;
+  readonly isFromPeer?: boolean;
   /** True if it has just asked for the content, so that earlier failures need not delay the next attempt. */
   readonly isWaiting?: boolean;
   /** True if it is about to connect to us. We connect only if it fails to, or there would be two connections. */
@@ -59,7 +59,7 @@ interface Candidate {
   /** True if it is on our link or in a private network. Only a connection shows how far away it really is. */
   readonly mayBeNearby: boolean;
   isNamed: boolean;
-  isHearsay: boolean;
+  isFromPeer: boolean;
   isPreferred: boolean;
   /** True until `next` has turned it into a wait. */
   isDialing: boolean;
@@ -91,9 +91,9 @@ export class Candidates {
   readonly #byName = new LazyMap<string, Candidate>();
   /** None of these is in `#byName`. */
   #reserve: RecentMap<string, Candidate> | undefined;
-  #hearsay = 0;
+  #fromPeers = 0;
   /** Whose turn it is. */
-  #isHearsayNext = false;
+  #isFromPeerNext = false;
   readonly #isOnLink: (host: string) => boolean;
 
   constructor(isOnLink: (host: string) => boolean = () => false) {
@@ -121,7 +121,7 @@ export class Candidates {
 
   /** @returns true if the address is new and was added */
   add(peer: KnownPeer): boolean {
-    const { host, port, isNamed = false, isHearsay = false, isWaiting = false } = peer;
+    const { host, port, isNamed = false, isFromPeer = false, isWaiting = false } = peer;
     const { isDialing = false, isPreferred = false } = peer;
     const name = formatEndpoint({ host, port });
     const there = this.#byName.get(name);
@@ -129,18 +129,18 @@ export class Candidates {
     if (there && isWaiting && !isDialing) there.nextTryMs = 0;
     if (there && isWaiting) there.isDialing = isDialing;
     if (there && isPreferred && !there.busy) there.isPreferred = true;
-    if (there && !isHearsay) there.isStale = false;
-    if (there?.isHearsay && !isHearsay) {
-      there.isHearsay = false;
-      this.#hearsay--;
+    if (there && !isFromPeer) there.isStale = false;
+    if (there?.isFromPeer && !isFromPeer) {
+      there.isFromPeer = false;
+      this.#fromPeers--;
     }
-    if (there || this.#byName.size >= MAX_CANDIDATES || (isHearsay && this.#hearsay >= MAX_HEARSAY)) return false;
-    if (isHearsay) this.#hearsay++;
+    if (there || this.#byName.size >= MAX_CANDIDATES || (isFromPeer && this.#fromPeers >= MAX_FROM_PEERS)) return false;
+    if (isFromPeer) this.#fromPeers++;
     this.#reserve?.delete(name);
     this.#byName.set(name, {
       endpoint: { host, port },
       isNamed,
-      isHearsay,
+      isFromPeer,
       mayBeNearby: ['private', 'loopback'].includes(addressKind(host)) || this.#isOnLink(host),
       isPreferred,
       isDialing,
@@ -162,8 +162,8 @@ export class Candidates {
     nowMs: number,
     suits: (endpoint: PeerEndpoint, facts: CandidateFacts) => boolean = () => true,
   ): PeerEndpoint | undefined {
-    const rankOf = ({ isHearsay, isPreferred }: Candidate) =>
-      2 * Number(isHearsay === this.#isHearsayNext) + Number(isPreferred);
+    const rankOf = ({ isFromPeer, isPreferred }: Candidate) =>
+      2 * Number(isFromPeer === this.#isFromPeerNext) + Number(isPreferred);
     let found: Candidate | undefined;
     for (const candidate of this.#due(nowMs)) {
       if ((!found || rankOf(candidate) > rankOf(found)) && suits(candidate.endpoint, candidate)) found = candidate;
@@ -173,7 +173,7 @@ export class Candidates {
     found.triedMs = nowMs;
     found.isPreferred = false;
     found.wasFull = false;
-    this.#isHearsayNext = !found.isHearsay;
+    this.#isFromPeerNext = !found.isFromPeer;
     // Move it to the end, so that others are tried first next time.
     const name = formatEndpoint(found.endpoint);
     this.#byName.delete(name);
@@ -229,7 +229,7 @@ export class Candidates {
     for (const candidate of alternatives) {
       if (!takeEarlyTry(nowMs, candidate)) continue;
       candidate.failures = 0;
-      this.add({ ...candidate.endpoint, isHearsay: candidate.isHearsay, isWaiting: true, isPreferred: true });
+      this.add({ ...candidate.endpoint, isFromPeer: candidate.isFromPeer, isWaiting: true, isPreferred: true });
     }
     return alternatives.filter(({ wasReached }) => wasReached).map(({ endpoint }) => endpoint);
   }
@@ -265,7 +265,7 @@ export class Candidates {
   /** Removes a useless address: our own, or that of a peer with which we have nothing to exchange. */
   forget(endpoint: PeerEndpoint): void {
     const name = formatEndpoint(endpoint);
-    if (this.#byName.get(name)?.isHearsay) this.#hearsay--;
+    if (this.#byName.get(name)?.isFromPeer) this.#fromPeers--;
     this.#byName.delete(name);
   }
 

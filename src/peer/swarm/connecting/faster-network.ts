@@ -72,7 +72,7 @@ export class FasterNetwork {
     // If both ends have asked, the larger ID leads.
     const hasLargerId = Buffer.compare(this.#owner.peerId, session.peerId!) > 0;
     if (!message.isAnswer && !hasLargerId) race.isJudge = false;
-    const flags = { isHearsay: true, isWaiting: true, isPreferred: true, isDialing: !race.isJudge };
+    const flags = { isFromPeer: true, isWaiting: true, isPreferred: true, isDialing: !race.isJudge };
     this.#meet(Array.from(shared.values(), (host) => ({ host, port, ...flags })));
   }
 

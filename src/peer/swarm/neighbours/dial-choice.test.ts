@@ -59,7 +59,7 @@ describe('A content connects', () => {
   it('only to a few newly found peers once it has finished, and forgets the others', () => {
     const { candidates, dial } = knowing(many('10.0.0'));
     candidates.markStale();
-    for (const peer of [at('10.0.2.1', { isHearsay: true }), ...many('10.0.1')]) candidates.add(peer);
+    for (const peer of [at('10.0.2.1', { isFromPeer: true }), ...many('10.0.1')]) candidates.add(peer);
     assert.deepEqual(dial(0, { isFinished: true }), ['10.0.1.1', '10.0.1.2', '10.0.1.3']);
     assert.equal(candidates.size, 3);
   });

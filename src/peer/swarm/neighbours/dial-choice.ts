@@ -58,7 +58,7 @@ function isExempt({ isNamed, mayBeNearby, wasFull }: CandidateFacts): boolean {
 }
 
 function fits(candidate: CandidateFacts, taken: readonly PeerEndpoint[], { wanted, isFinished }: DialLimits): boolean {
-  if (isFinished && (candidate.isHearsay || candidate.isStale)) return false;
+  if (isFinished && (candidate.isFromPeer || candidate.isStale)) return false;
   if (candidate.wasFull) return taken.length === 0;
   if (candidate.isPreferred) return taken.length < Math.max(wanted, MAX_WITH_PREFERRED);
   return taken.length < wanted && !taken.some((other) => mayBeOnePeer(candidate.endpoint, other));

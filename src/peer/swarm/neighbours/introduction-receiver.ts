@@ -31,7 +31,7 @@ export class IntroductionReceiver {
       .map(({ host, port }) => ({
         host: host.startsWith('fe80:') ? host + zone : host,
         port,
-        isHearsay: true,
+        isFromPeer: true,
         isWaiting: true,
         isPreferred: true,
         isDialing: type === 'expect',

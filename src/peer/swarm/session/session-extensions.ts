@@ -270,7 +270,7 @@ export class SessionExtensions {
     // Before the peer's manifest, which the version names.
     if (handshake.version && ++this.#versionsReceived <= MAX_VERSIONS_RECEIVED) {
       const sender = this.listenPort === undefined ? undefined : { host: this.#remote.host, port: this.listenPort };
-      this.#owner.download.version?.hear(handshake.version, sender);
+      this.#owner.download.version?.receive(handshake.version, sender);
     }
     this.tellVersion();
     if (handshake.blobs) this.#receiveStatus(handshake.blobs);

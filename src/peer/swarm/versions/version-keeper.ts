@@ -23,7 +23,7 @@ export interface SessionVersion {
   /** The key that the user has named, as long as no version with it is known. See `PublisherCheck`. */
   readonly awaitedKey: string | undefined;
   /** @param sender where the peer accepts connections, if known */
-  hear(bytes: Uint8Array, sender: PeerEndpoint | undefined): void;
+  receive(bytes: Uint8Array, sender: PeerEndpoint | undefined): void;
 }
 
 /** Connects a content's `ContentVersion` with its peers and its storage. */
@@ -51,7 +51,7 @@ export class VersionKeeper implements SessionVersion {
     return this.known.current && encodeVersion(this.known.current);
   }
 
-  hear(bytes: Uint8Array, sender: PeerEndpoint | undefined): void {
+  receive(bytes: Uint8Array, sender: PeerEndpoint | undefined): void {
     const { download, isPrivate, isSwitching } = this.#owner;
     // A complete content keeps its key. While the files are being put in place, the manifest must not change.
     if (download?.isShared || download?.state === 'seeding' || isSwitching) return;

@@ -158,13 +158,13 @@ export class WatchedSource implements VersionSource {
     }
   }
 
-  lookAgain(): void {
+  recheck(): void {
     this.#waitMs = 0;
     this.#scanner.close();
   }
 
   stop(): void {
-    this.lookAgain();
+    this.recheck();
     this.#forgetContent?.();
     this.#stopPublishing?.();
     this.#stopPublishing = undefined;

@@ -2,11 +2,11 @@
 // A shared one is replaced by its content, and its ID then stands for that.
 
 import { resolve } from 'node:path';
-import { FILE_POLICIES } from '../../../peer/base/file-policy.ts';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
 import { STALL_MS } from '../../../peer/content/stall.ts';
 import { shownUrl } from '../../../peer/swarm/web/web-error.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import { FILE_POLICIES } from '../../base/file-policy.ts';
 import type { ContentStatus, ResumeOptions, Stall, WebStatus } from '../../base/peer-control.ts';
 import { PeerError } from '../../base/peer-error.ts';
 import { urlEntries } from '../../entries/entry-jobs.ts';

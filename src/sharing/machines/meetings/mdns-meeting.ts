@@ -1,4 +1,4 @@
-import type { Heard } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsMessage } from '../../../net/discovery/mdns-socket.ts';
 import { ANSWER_GAP_MS, type Roster } from '../../../peer/discovery/local/roster.ts';
 import type { Network } from '../../../peer/discovery/network/network.ts';
 import { encodeMachineNotice, parseMachineNotice, TOPIC } from './machine-notice.ts';
@@ -15,12 +15,12 @@ export function mdnsMeeting(network: Network, roster: Roster): Meeting {
   let machine: { readonly port: number; readonly onSeeker: Parameters<Meeting['wait']>[1] } | undefined;
   let answeredAtMs = Number.NEGATIVE_INFINITY;
 
-  const answer = (notice: Heard, port: number) => {
+  const answer = (notice: MdnsMessage, port: number) => {
     if (scope.clock.now() - answeredAtMs < ANSWER_GAP_MS) return;
     answeredAtMs = scope.clock.now();
     notice.answer(encodeMachineNotice({ port }));
   };
-  const asked = (notice: Heard) => {
+  const asked = (notice: MdnsMessage) => {
     const question = parseMachineNotice(notice.data);
     if (!question?.port) return;
     const isMissed = question.missed.includes(mdns.sender);

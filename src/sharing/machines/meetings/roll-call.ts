@@ -1,5 +1,5 @@
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import type { Heard } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsMessage } from '../../../net/discovery/mdns-socket.ts';
 import type { Roster } from '../../../peer/discovery/local/roster.ts';
 import type { Network } from '../../../peer/discovery/network/network.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
@@ -74,7 +74,7 @@ export class RollCall {
     void this.#scope.close();
   }
 
-  #receive({ kind, data, host, sender }: Heard): void {
+  #receive({ kind, data, host, sender }: MdnsMessage): void {
     const port = kind === 'answer' ? parseMachineNotice(data)?.port : undefined;
     if (port === undefined) return;
     // A machine ignores its own offers.

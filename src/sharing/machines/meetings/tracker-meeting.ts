@@ -13,7 +13,7 @@ import type { Meeting } from './meeting.ts';
  * How often a machine asks the tracker whether anybody seeks machines. That is one small datagram, and changes nothing
  * there.
  */
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 /** As many as a tracker gives. */
 const WANTED = 200;
 
@@ -66,7 +66,7 @@ export function trackerMeeting(requester: Requester, { scope, settings }: Networ
       };
       return {
         get slownessMs() {
-          return isUseful() ? LOOK_MS : 0;
+          return isUseful() ? POLL_MS : 0;
         },
         get coverage() {
           // No machine is listed before it has looked for seekers, so a tracker never knows who is missing.
@@ -87,7 +87,7 @@ export function trackerMeeting(requester: Requester, { scope, settings }: Networ
       const waiting = scope.child();
       waiting.spawn(async (signal) => {
         for (;;) {
-          await waiting.sleep(LOOK_MS);
+          await waiting.sleep(POLL_MS);
           if (!isUseful()) continue;
           const counts = await requester.count({ infoHash }, signal).catch(ignoreTrackerError);
           signal.throwIfAborted();

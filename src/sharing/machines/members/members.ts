@@ -203,7 +203,7 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
 
   #addIntroduced(endpoints: readonly PeerEndpoint[]): void {
     for (const endpoint of endpoints) this.#host.admit?.(endpoint);
-    this.add(endpoints.map((endpoint) => ({ ...endpoint, isHearsay: true })));
+    this.add(endpoints.map((endpoint) => ({ ...endpoint, isFromPeer: true })));
   }
 
   /**

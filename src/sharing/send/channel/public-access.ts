@@ -6,7 +6,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { parseVersion, type Version } from '../../../peer/base/versions/version.ts';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
-import { visibleName } from '../../../peer/store/ownership/saved-name.ts';
+import { visibleName } from '../../../peer/store/database/saved-name.ts';
 import type { Arrival, ContentAccess, SuppliedContent } from '../content-access.ts';
 import { OfferError } from '../offer-error.ts';
 import { type Offer, offeredAs, type Report } from '../offer-messages.ts';

@@ -112,7 +112,7 @@ export class Deliveries {
     this.questions = new OpenQuestions(this.#scope.random);
     peer.paths.twins.isDelivered = (sha1) => this.#loops.has(sha1) || !this.#commands.isIdle(sha1);
     this.#wakeup = new Wakeup(this.#scope, () => this.changes.emit());
-    this.#scope.defer(peer.versions.onMachines(() => this.changes.hasListeners && this.#wakeup.news()));
+    this.#scope.defer(peer.versions.onMachines(() => this.changes.hasListeners && this.#wakeup.notify()));
   }
 
   /** Resumes the stored deliveries, and stores all later ones. @throws {StoreError} */
@@ -502,7 +502,7 @@ export class Deliveries {
     const offers = await opening?.catch(() => undefined);
     await offers?.close();
     for (const { record } of loops) await this.#start(record);
-    this.#wakeup.news();
+    this.#wakeup.notify();
   }
 
   /** The record is durable before anything is offered, so that no restart brings back the targets of the earlier one. */
@@ -523,14 +523,14 @@ export class Deliveries {
       receivingFolder: this.#options.receivingFolder,
       jobs: this.#jobs,
       offers: () => this.#opened(),
-      onChange: (isUrgent: boolean) => this.#wakeup.news(isUrgent),
+      onChange: (isUrgent: boolean) => this.#wakeup.notify(isUrgent),
     };
     const loop = new DeliveryLoop(record, parts, command);
     await loop.start();
     this.#loops.set(record.id, loop);
     // Its content may have changed during the first step.
     loop.wake();
-    this.#wakeup.news();
+    this.#wakeup.notify();
     if (record.mode === 'follow') this.#followed.add(record.id);
     this.#followPaths(record.id);
   }
@@ -569,7 +569,7 @@ export class Deliveries {
     const loop = this.#loops.get(id)!;
     this.#loops.delete(id);
     this.#followed.delete(id);
-    this.#wakeup.news();
+    this.#wakeup.notify();
     await loop.close();
     if (!this.#jobs) return;
     const lacking = loop.summary.missing.map(({ name }) => shownName(name));
@@ -607,7 +607,7 @@ export class Deliveries {
       this.#offers = undefined;
       throw error;
     });
-    offers.table.changes.on(() => this.#wakeup.news());
+    offers.table.changes.on(() => this.#wakeup.notify());
     return offers;
   }
 

@@ -219,7 +219,7 @@ export class DeliveryLoop {
   /** Asks for a step, because something has changed. */
   wake(isUrgent = false): void {
     this.#isUrgent ||= isUrgent;
-    this.#wakeup.news(isUrgent);
+    this.#wakeup.notify(isUrgent);
   }
 
   /** Offers it in further networks. @throws {StoreError} */

@@ -6,7 +6,7 @@ import { STALL_MS } from '../../../peer/content/stall.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
-import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
+import { firstAfter, THROTTLE_MS, Wakeup } from '../../../runtime/wakeup.ts';
 import type { Delivery, MachineStatus, WaitOptions } from '../../base/peer-control.ts';
 import { PeerError, timedOut } from '../../base/peer-error.ts';
 import { isUncountedWork } from '../../base/progress-timeout.ts';
@@ -103,7 +103,7 @@ export async function everywhere<Machine extends MachineStatus>(
       if (hasTimedOut) throw timedOut('sending', timeoutMs, obstacles(all));
       wakeup.at(firstAfter(nowMs, [...wait.deadlinesMs, timeout.deadlineMs]));
       // Programs redraw in `onProgress`, and expect it several times per second.
-      if (onProgress) wakeup.at(nowMs + NEWS_GAP_MS);
+      if (onProgress) wakeup.at(nowMs + THROTTLE_MS);
       await untilAborted(due.promise, stop);
     }
   } finally {

@@ -3,7 +3,6 @@ import { dirname, join, relative } from 'node:path';
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import { Bitfield } from '../../../peer/base/bitfield.ts';
 import { wantedPieces } from '../../../peer/base/file-choice.ts';
-import type { OnEdit, OnReplaced } from '../../../peer/base/file-policy.ts';
 import { mayBeDatabase, requireMovable } from '../../../peer/disk/databases/open-databases.ts';
 import { applyAttributes } from '../../../peer/disk/disk-attributes.ts';
 import { type AttributeName, FileError } from '../../../peer/disk/file-layer.ts';
@@ -17,6 +16,8 @@ import type { LiveRecord } from '../../../peer/store/database/version-records.ts
 import type { UserModified } from '../../../peer/store/messages/storage-messages.ts';
 import { isPublishers } from '../../../peer/store/ownership/owner.ts';
 import { audienceOf } from '../../../peer/store/reuse/earlier-messages.ts';
+import type { OnEdit } from '../../../peer/swarm/download-options.ts';
+import type { OnReplaced } from '../../base/file-policy.ts';
 import { bytesOf, textOf } from '../switch/bases.ts';
 import { type Change, changedPaths, NO_CHANGE, retiredBy } from '../switch/change.ts';
 import type { PreviousVersion } from '../switch/journal.ts';

@@ -2,13 +2,7 @@
 // file that the user has edited, and what happens to a file that a new version replaces or deletes. All answers are in
 // the table below. Only `--overwrite` overrules them.
 
-export type OnEdit =
-  /** The download pauses until the user decides. */
-  | 'pause'
-  /** The edited file gets another name, and the published one takes its place. */
-  | 'rename'
-  /** The edit stays where it is. It is renamed only if a new version changes that file too. */
-  | 'keep';
+import type { OnEdit } from '../../peer/swarm/download-options.ts';
 
 export type OnReplaced =
   /** Nothing of an earlier download is replaced. */

@@ -3,7 +3,7 @@ export function codeOf(error: unknown): string {
   return (error as NodeJS.ErrnoException).code ?? '';
 }
 
-/** Returns undefined if a inspect the disk fails. Use it only where the reason makes no difference. */
+/** Returns undefined if an access to the disk fails. Use it only where the reason makes no difference. */
 export function orNothing<Result>(read: () => Result): Result | undefined {
   try {
     return read();

@@ -74,7 +74,7 @@ type Found = Pick<OpenContent, 'have' | 'unverified' | 'isSettled'>;
 /** Error codes of reads from a sealed file that has changed. */
 export const CHANGES: ReadonlySet<string> = new Set(['CHANGED', 'MISSING', 'TOO_SHORT']);
 
-/** What all placed contents of a store share on the network thread. */
+/** What all placed contents of a store share on the main thread. */
 export class SharedParts {
   readonly scope: Scope;
   /** The clock that gives files their times. */
@@ -114,7 +114,7 @@ export class SharedParts {
   }
 }
 
-/** A content whose files are in their place, as the network thread sees it. */
+/** A content whose files are in their place, as the main thread sees it. */
 export class PlacedContent implements ContentStorage {
   readonly #shared: SharedParts;
   readonly #sha1: string;

@@ -30,7 +30,7 @@ import { poolOf } from './pool/thread-pool.ts';
 export { CHANGES, LARGE_CONTENT_BYTES, type StorageListener } from './placed-content.ts';
 
 /**
- * The DB Manager, as the network thread sees it: the list of contents in `peer.db`, and the storage of each (`of`). It
+ * The DB Manager, as the main thread sees it: the list of contents in `peer.db`, and the storage of each (`of`). It
  * owns the threads that wait for the disk.
  *
  * Every method throws `StoreError` with the code of the original error.

@@ -16,7 +16,7 @@ import type { UploadedContent } from './uploader.ts';
 export const DAMAGED = 'DAMAGED';
 /** Each piece is hashed at most once in a period of this length. */
 export const PERIOD_MS = 10 * 60_000;
-/** The network thread hashes this much between two reads. */
+/** The main thread hashes this much between two reads. */
 const STEP_BYTES = 256 * 1024;
 /** Files that the error names. */
 const MAX_NAMED = 3;

@@ -26,7 +26,7 @@ async function download(name: string, infoHash: Uint8Array, from: Client): Promi
   // This hashes the files in the pool.
   await content.recheck();
   assert.ok(content.download!.have.isFull);
-  // The network thread has read all uploads from the page cache, so start the reading thread too.
+  // The main thread has read all uploads from the page cache, so start the reading thread too.
   await client.manager.storage.of(content.sha1).read(0, new Uint8Array(new SharedArrayBuffer(1)));
   for (const [file, bytes] of Object.entries(FILES)) assert.ok(readFileSync(`${name}/files/${file}`).equals(bytes));
   return client;

@@ -405,7 +405,7 @@ function problemsOf(t) {
   return problems;
 }
 
-/** Holds a step of a stage at its first inspect the disk, until a promise resolves. Resolves when the step waits. */
+/** Holds a step of a stage at its first access to the disk, until a promise resolves. Resolves when the step waits. */
 function hold(t, step, until) {
   const held = Promise.withResolvers();
   const run = Stage.prototype[step];

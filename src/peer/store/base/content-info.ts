@@ -1,4 +1,4 @@
-// A torrent on the threads of the store. The network thread parses it, and the others get its table of files.
+// A torrent on the threads of the store. The main thread parses it, and the others get its table of files.
 
 import type { FileColumns } from '../../../bittorrent/files/file-columns.ts';
 import { FileTable } from '../../../bittorrent/files/file-table.ts';

@@ -24,7 +24,7 @@ export type SealOf = (index: number) => Seal | null;
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
-/** The last inspect a file that may still be open. */
+/** The last check of a file that may still be open. */
 interface LastStat {
   /** Undefined if it was opened without a stat. */
   readonly inode: bigint | undefined;

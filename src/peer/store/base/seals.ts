@@ -1,4 +1,4 @@
-// The states in which the files of a content may be read. The network thread keeps them, and each call to the reading
+// The states in which the files of a content may be read. The main thread keeps them, and each call to the reading
 // thread brings those of its range of files.
 
 import { LazyMap } from '../../../runtime/lazy-collections.ts';

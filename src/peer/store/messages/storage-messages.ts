@@ -18,7 +18,7 @@ import type { StoredVersion } from '../database/earlier-version.ts';
 import type { EntryCalls } from '../database/entry-table.ts';
 import type { LiveRecord, NewRecord, PlacedRecord } from '../database/version-records.ts';
 
-// What the threads that write and read offer to the network thread. Data is in shared memory, so it is never copied.
+// What the threads that write and read offer to the main thread. Data is in shared memory, so it is never copied.
 
 /** Worker data of each of these threads. */
 export interface StoreThreadOptions {
@@ -177,7 +177,7 @@ export interface PassedContent extends Omit<ContentLocation, 'info'> {
   readonly info: PassedInfo;
 }
 
-/** What one inspect each wanted file has shown. */
+/** What one check of each wanted file has shown. */
 export interface FileSurvey {
   /** Indexes of the files that are not under their final names, and of those that are too long. */
   readonly missing: readonly number[];

@@ -87,7 +87,7 @@ export class VerifiedFiles {
     return bytesOnDisk(this.#states, index);
   }
 
-  /** Returns false before the first inspect a file, unless it came with its state. */
+  /** Returns false before the first check of a file, unless it came with its state. */
   isKnown(index: number): boolean {
     return isKnown(this.#states, index);
   }

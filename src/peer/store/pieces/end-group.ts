@@ -106,7 +106,7 @@ function* afterSync(store: StoreParts, writer: PieceWriter, { pieces, written, c
   verified.withoutSaving(arriving(), () => rows.saveStamps());
 }
 
-/** Other calls may have run since the inspect the file. If it was edited meanwhile, its former state must show that. */
+/** Other calls may have run since the file was checked. If it was edited meanwhile, its former state must show that. */
 function rename({ verified, finalNames }: StoreParts, index: number): void {
   const before = verified.stateOf(index);
   finalNames.tryToTake(index);

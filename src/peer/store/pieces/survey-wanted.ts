@@ -1,4 +1,4 @@
-// Answers a repeated offer with one inspect each file. Most such offers find nothing, and then need no verifying.
+// Checks each wanted file once, without hashing. Most checks find nothing, and then need no verifying.
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -51,7 +51,7 @@ interface Reader {
   readonly lease: Lease<EarlierCalls>;
 }
 
-/** The earlier versions of one download, as the network thread sees them. Its methods throw `StoreError`. */
+/** The earlier versions of one download, as the main thread sees them. Its methods throw `StoreError`. */
 export class EarlierVersions {
   readonly #options: EarlierVersionsOptions;
   /** Owns the searches and the reader since the last `forget`. */

@@ -39,7 +39,7 @@ describe('An update that leaves edits', () => {
     });
   }
 
-  it('loses no edit that comes after its inspect the folder, and takes none for published', async () => {
+  it('loses no edit that comes after its check of the folder, and takes none for published', async () => {
     const { place, publish, write, files } = await following({ changed: 'one', deleted: 'one', same: 'one' });
     place.beforeSwitch = () => {
       place.beforeSwitch = () => {};

@@ -73,7 +73,7 @@ export interface StagedUpdateOptions {
   readonly isRevert?: boolean;
 }
 
-/** One update of one place, from the first inspect the live folder to the switch. All of it waits for the disk. */
+/** One update of one place, from the first check of the live folder to the switch. All of it waits for the disk. */
 export class StagedUpdate {
   readonly old: LiveVersion;
   readonly next: LocalVersion;

@@ -63,7 +63,8 @@ export function contentsCommand() {
 
 /** Asks the machines of this network, and finds the tracker if there is one. @throws {CommandError} MDNS_BLOCKED, or as `trackerToAsk` */
 async function survey(options: TrackerClientOptions) {
-  const [{ surveyNetwork }, choice] = [await import('../../sharing/items/survey-network.ts'), clusterChoice(options)];
+  const { surveyNetwork } = await import('../../sharing/items/survey-network.ts');
+  const choice = clusterChoice(options);
   const memory = await trackerMemory(defaultPeerFolder(), options.group);
   const { tracker, warnings, blocked, ...nearby } = await surveyNetwork({ ...choice, memory });
   for (const warning of warnings) printError(`swarmkeeper: ${warning}`);

@@ -377,7 +377,7 @@ export class DownloadManager implements ContentHost {
   }
 
   #defaultOnEdit(isRequested: boolean): OnEdit {
-    // Nobody is there to decide about a download that the peer opens again by itself.
+    // A pause waits for the user, who is not there when the peer reopens a download by itself.
     return isRequested || !this.#options.remembers ? 'pause' : 'keep';
   }
 

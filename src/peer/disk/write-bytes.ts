@@ -61,7 +61,8 @@ export function writeAll(fd: number, bytes: Uint8Array, offset: number): void {
 
 function makeHole(fd: number, start: number, end: number, punch: PunchHole | undefined): void {
   // In a folder, pieces end in the middle of blocks. A block is freed only if one call covers all of it.
-  const [first, last] = [start - (start % BLOCK_BYTES), Math.ceil(end / BLOCK_BYTES) * BLOCK_BYTES];
+  const first = start - (start % BLOCK_BYTES);
+  const last = Math.ceil(end / BLOCK_BYTES) * BLOCK_BYTES;
   const from = hasZeros(fd, first, start) ? first : start;
   const to = hasZeros(fd, end, last) ? last : end;
   if (punch?.(fd, from, to - from)) return;

@@ -1,6 +1,6 @@
 // Users work in the files that they have downloaded. Each command therefore answers two questions: what happens to a
-// file that the user has edited, and what happens to a file that a new version replaces or deletes. All answers are in
-// the table below. Only `--overwrite` overrules them.
+// file that the user has edited, and what happens to a file that a new version replaces or deletes. The table below has
+// the answers, and only `--overwrite` overrules them. The Download Manager's defaults equal the rows `get` and `peer`.
 
 import type { OnEdit } from '../../peer/swarm/download-options.ts';
 

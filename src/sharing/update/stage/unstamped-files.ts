@@ -1,6 +1,5 @@
-// A stamp shows an edit that keeps the length and the time of a hidden file (../work-folders/stamps.ts). The
-// files of an interrupted switch or revert have none, and any file may lack one. So they are hashed
-// before anything deletes them.
+// A stamp shows an edit that keeps the length and the time of a hidden file (../work-folders/stamps.ts). Some files
+// have none, for example after an interrupted switch or revert. These are hashed before anything deletes them.
 
 import { join } from 'node:path';
 import type { Place } from '../../../peer/disk/place.ts';

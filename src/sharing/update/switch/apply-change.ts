@@ -211,7 +211,9 @@ export class TreeChange {
     const { tree, kept } = this.#options;
     const { path, mark, why } = displaced;
     const retired = this.#retired(displaced);
-    const [from, there] = [retired.at(slotOf(displaced)), retired.lstat(slotOf(displaced))];
+    const slot = slotOf(displaced);
+    const from = retired.at(slot);
+    const there = retired.lstat(slot);
     if (!there || (mark !== undefined && markOf(from, there) === withoutStamp(mark))) return;
     kept.keep(tree, { from, path, why, reserved: this.#reserved });
   }
@@ -246,7 +248,8 @@ function slotOf({ path, mark, becomes }: Displaced): string {
 /** The last step: sets modes and times. @returns the paths for which that was refused */
 export function applyAttributes({ files, folders, newFolders }: Change, tree: RealTree): string[] {
   const isRefused = (file: TouchedFile) => {
-    const [at, there] = [tree.at(file.path), tree.lstat(file.path)];
+    const at = tree.at(file.path);
+    const there = tree.lstat(file.path);
     // The user may have given it a second name since the plan.
     return there && markOf(at, there) === file.mark && (there.nlink > 1 || !setAttributes(at, file));
   };

@@ -173,6 +173,25 @@ describe('the settings', { skip: browserMissing }, () => {
     });
   });
 
+  for (const fault of ['is slow', 'is unreachable']) {
+    test(`a link still signs in after a reload, if the instance ${fault} at first`, async () => {
+      await using instance = await startSwarmkeeper();
+      await browser.visit(`${instance.url}/readyz`, { serversMayGo: true, refusals: true }, async (page) => {
+        const asked = Promise.withResolvers();
+        await page.route('**/api/v1/caller', asked.resolve, { times: 1 });
+        await page.goto(await settingsOf(instance));
+        const route = await asked.promise;
+        if (fault === 'is unreachable') {
+          await route.abort();
+          await page.getByText('is not responding').waitFor();
+        }
+        await page.reload();
+        await allowAllExceptDenied(page, instance);
+        assert.equal(page.url(), `${instance.url}/settings`);
+      });
+    });
+  }
+
   test('a default viewer who signs out keeps the pages, but not the rights, also in other tabs', async () => {
     await using instance = await startSwarmkeeper();
     await browser.visit(await settingsOf(instance), { refusals: true, serversMayGo: true }, async (page) => {

@@ -26,13 +26,16 @@ export function keepToken({ token: next, isLasting }: Credential): void {
   }
 }
 
-/** Returns the token in the page's address, and removes it there, so that nobody copies it with the address. */
-export function takeTokenOfLink(): Credential | undefined {
+/** Returns the token in the page's address. */
+export function tokenOfLink(): Credential | undefined {
   const fields = new URLSearchParams(location.hash.slice(1));
   const brought = fields.get('token');
-  if (brought === null) return undefined;
+  return brought === null ? undefined : { token: brought, isLasting: !fields.has('tab') };
+}
+
+/** Removes the token from the page's address, so that nobody copies it with the address. Store it first, or a reload loses it. */
+export function hideTokenOfLink(): void {
   history.replaceState(history.state, '', location.pathname + location.search);
-  return { token: brought, isLasting: !fields.has('tab') };
 }
 
 /** Adds the token to the address of another instance's page, for one tab. */

@@ -1,5 +1,5 @@
 import { render } from 'preact';
-import { keepToken, takeTokenOfLink } from '../api/token.ts';
+import { hideTokenOfLink, keepToken, tokenOfLink } from '../api/token.ts';
 import { startRouting } from '../routing/router.ts';
 import { showOnlyVisibleText } from '../visible-text.ts';
 import { startPeerLive } from './live/peer-live.ts';
@@ -8,8 +8,11 @@ import { acceptDrops } from './share/uploads.ts';
 
 // The graphical interface of a peer starts here.
 showOnlyVisibleText();
-const brought = takeTokenOfLink();
-if (brought !== undefined) keepToken(brought);
+const brought = tokenOfLink();
+if (brought !== undefined) {
+  keepToken(brought);
+  hideTokenOfLink();
+}
 startRouting();
 startPeerLive();
 acceptDrops();

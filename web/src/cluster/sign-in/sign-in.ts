@@ -1,6 +1,6 @@
 import type { CallerReply, Rights } from '../../../../src/api/schemas.ts';
 import { ApiFailure, getJsonWith } from '../../api/api-client.ts';
-import { type Credential, keepToken, takeTokenOfLink } from '../../api/token.ts';
+import { type Credential, hideTokenOfLink, keepToken, tokenOfLink } from '../../api/token.ts';
 import { toastError } from '../../components/toasts.tsx';
 
 /**
@@ -25,11 +25,16 @@ export function signOut(): void {
 /** Signs in with the link that opened this page, and with each one that is pasted into its tab later. Call it once, at startup. */
 export async function signInByLink(): Promise<void> {
   const follow = async () => {
-    const credential = takeTokenOfLink();
+    const credential = tokenOfLink();
     if (credential === undefined) return;
-    await signIn(credential, 'viewer').catch(({ message }: Error) => {
-      toastError(new Error(message === WRONG ? OUTDATED_LINK : message));
-    });
+    try {
+      await signIn(credential, 'viewer');
+    } catch (failure) {
+      // The instance has not judged the token, so it stays in the address for a reload.
+      if (failure instanceof ApiFailure) return toastError(failure);
+      toastError(new Error(OUTDATED_LINK));
+    }
+    hideTokenOfLink();
   };
   addEventListener('hashchange', () => void follow());
   await follow();

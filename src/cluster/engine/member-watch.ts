@@ -169,10 +169,10 @@ export class MemberWatch {
     if (this.#replacement.hasStarted) return;
     const other = this.#others.describe(own, this.#options.transport.foreignMember);
     const living = this.view().filter(({ state }) => state === 'alive');
-    const keepalives = [this.#options.describe(), ...living.map(({ keepalive }) => keepalive)];
-    const hasMaster = keepalives.some((each) => each?.role === 'master');
+    const isMaster = this.#options.describe().role === 'master';
+    const hasMaster = isMaster || living.some(({ keepalive }) => keepalive?.role === 'master');
     const hasCompany = living.some(({ keepalive }) => keepalive !== null);
-    this.#replacement.look(other, { hasMaster, hasCompany }, this.#options.now());
+    this.#replacement.look(other, { hasMaster, isMaster, hasCompany }, this.#options.now());
   }
 
   /** Brings the profiles of the members up to date, and looks for an instance that is in the wrong cluster. Call it before each status. */

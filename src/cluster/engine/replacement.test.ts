@@ -18,11 +18,8 @@ const AFTER = restoredAt(STARTED_AT + 1);
 /** Returns a function that tells whether the instance gives way after another look. */
 function starting() {
   const replacement = new Replacement(STARTED_AT);
-  return (
-    now: number,
-    { other, hasMaster = false, hasCompany = false }: { other?: OtherCluster } & Partial<Surroundings>,
-  ) => {
-    replacement.look(other, { hasMaster, hasCompany }, now);
+  return (now: number, { other, ...surroundings }: { other?: OtherCluster } & Partial<Surroundings>) => {
+    replacement.look(other, { hasMaster: false, isMaster: false, hasCompany: false, ...surroundings }, now);
     return replacement.successor !== undefined;
   };
 }
@@ -61,4 +58,21 @@ test('an instance that restarts beside a master keeps voting, unless that master
   assert.equal(givesWay(0, { other: BEFORE }), true);
   assert.equal(givesWay(100, { other: BEFORE, hasMaster: true, hasCompany: true }), false);
   assert.equal(givesWay(200, { other: BEFORE, hasCompany: true }), true);
+});
+
+test('an instance that becomes the master while it starts gives way, in whichever order it meets the others', () => {
+  const master = { hasMaster: true, isMaster: true };
+  const beginnings = [
+    [master, { ...master, hasCompany: true }],
+    [{ ...master, hasCompany: true }],
+    [
+      { hasMaster: true, hasCompany: true },
+      { ...master, hasCompany: true },
+    ],
+  ];
+  for (const beginning of beginnings) {
+    const givesWay = starting();
+    for (const [now, surroundings] of beginning.entries()) givesWay(now, surroundings);
+    assert.equal(givesWay(100, { ...master, hasCompany: true, other: BEFORE }), true);
+  }
 });

@@ -7,6 +7,8 @@ export const STARTING_MS = 5_000;
 export interface Surroundings {
   /** Whether a living member says that it is the master. One that gives way never says so. */
   readonly hasMaster: boolean;
+  /** Whether this instance says so. */
+  readonly isMaster: boolean;
   /** Whether another member is alive. */
   readonly hasCompany: boolean;
 }
@@ -25,7 +27,10 @@ export class Replacement {
   hasStarted = false;
   readonly #startedAtUnixMs: number;
   #hadMaster = false;
-  /** Whether the first other members that it met had a master, and still have one. Undefined until it meets any. */
+  /**
+   * Whether another member has been the master ever since this instance met the first one. Undefined until then. Its own mastership
+   * proves nothing: with etcd, a starting instance can win it alone, or get it from one that gives way.
+   */
   #rejoins: boolean | undefined;
   /** Since when there has been a master without a break. */
   #runsSince: number | undefined;
@@ -35,10 +40,11 @@ export class Replacement {
   }
 
   /** @param now milliseconds of a monotonic clock */
-  look(other: OtherCluster | undefined, { hasMaster, hasCompany }: Surroundings, now: number): void {
+  look(other: OtherCluster | undefined, { hasMaster, isMaster, hasCompany }: Surroundings, now: number): void {
     if (this.hasStarted) return;
-    if (hasCompany) this.#rejoins ??= hasMaster;
-    this.#rejoins &&= hasMaster;
+    const hasOtherMaster = hasMaster && !isMaster;
+    if (hasCompany) this.#rejoins ??= hasOtherMaster;
+    this.#rejoins &&= hasOtherMaster;
     if (this.#rejoins) this.successor = undefined;
     else if (other?.relation === 'successor' && this.#givesWayTo(other)) this.successor = other;
     this.#hadMaster ||= hasMaster;

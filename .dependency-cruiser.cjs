@@ -4,6 +4,8 @@ const layer = (name) => `^src/${name}/`;
 const SCHEMAS = '^src/api/.*schemas\\.ts$';
 /** Declares the columns of the list of contents for all of them. It imports nothing. */
 const CONTENT = '^src/tracker/base/content\\.ts$';
+/** The same for the published torrents. */
+const CATALOGUE = '^src/tracker/base/catalogue\\.ts$';
 /** The records of a private tracker and their limits. It imports nothing. */
 const USER_RECORDS = '^src/tracker/base/user-records\\.ts$';
 /** The numbers that a peer shares with its API and its pages. It imports nothing. */
@@ -41,7 +43,7 @@ const forbid = (from, to) => ({
  */
 const LAYERS = {
   tracker: ['base', 'swarms', 'state', 'answering', 'forwarding', 'front-ends', 'db-manager', 'threads', 'assembly'],
-  'tracker/db-manager': ['sql', 'users', 'migrations', 'tables', 'loading|listing|dumps|backup'],
+  'tracker/db-manager': ['sql', 'users', 'migrations|catalogue', 'tables', 'loading|listing|dumps|backup'],
   'tracker/threads': ['inspection|https|readers', 'serve'],
   peer: ['base', 'disk', 'store', 'swarm', 'discovery', 'content'],
   'peer/store': [
@@ -95,6 +97,7 @@ module.exports = {
         pathNot: [
           SCHEMAS,
           CONTENT,
+          CATALOGUE,
           PEER_LIMITS,
           LACKS,
           VISIBLE_TEXT,
@@ -118,12 +121,12 @@ module.exports = {
       name: 'schemas-import-declarations-only',
       severity: 'error',
       from: { path: SCHEMAS },
-      to: { pathNot: ['^node_modules/zod/', SCHEMAS, CONTENT, USER_RECORDS, PEER_LIMITS, EVENT_LIMITS] },
+      to: { pathNot: ['^node_modules/zod/', SCHEMAS, CONTENT, CATALOGUE, USER_RECORDS, PEER_LIMITS, EVENT_LIMITS] },
     },
     {
       name: 'declarations-import-nothing',
       severity: 'error',
-      from: { path: [CONTENT, USER_RECORDS, PEER_LIMITS, EVENT_LIMITS, PEER_CONTROL] },
+      from: { path: [CONTENT, CATALOGUE, USER_RECORDS, PEER_LIMITS, EVENT_LIMITS, PEER_CONTROL] },
       to: {},
     },
     {

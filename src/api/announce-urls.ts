@@ -1,5 +1,6 @@
 // The announce URLs of a whole cluster. Each member contributes its own, so a torrent with all of them survives the loss of any machine.
 
+import { hidePasskeys } from '../bittorrent/tracker-target.ts';
 import { authority, familyOf, isLoopback } from '../net/address.ts';
 import { addressKind } from '../net/address-kind.ts';
 import { compareNames } from '../runtime/text/name-order.ts';
@@ -30,6 +31,27 @@ export function announceUrlsOf(members: readonly Announcing[], isPrivate: boolea
   const ordered = chosen.toSorted((a, b) => rankOf(a) - rankOf(b));
   const path = isPrivate ? `/${PASSKEY}/announce` : '/announce';
   return [...new Set(ordered.map(({ scheme, host, port }) => `${scheme}://${authority(host, port)}${path}`))];
+}
+
+/** Returns the URLs that the operator has stated, in the same form. */
+export function fromStatedUrls(urls: readonly string[], isPrivate: boolean): string[] {
+  if (!isPrivate) return [...urls];
+  const web = urls.filter((url) => url.startsWith('http'));
+  return (web.length > 0 ? web : urls).map((url) => `${baseOf(url)}/${PASSKEY}/announce`);
+}
+
+/** Returns an announce URL without its `/announce` and its placeholder for a passkey. */
+export function baseOf(url: string): string {
+  return url.replace(new RegExp(`(/${PASSKEY})?(/announce)?/?$`), '');
+}
+
+/** Returns the form in which the cluster stores a URL that its operator states; undefined if it cannot be one. */
+export function statedUrlOf(text: string): string | undefined {
+  const url = URL.parse(text.trim());
+  if (url === null || !SCHEMES.some((scheme) => url.protocol === `${scheme}:`)) return undefined;
+  const hasMore = url.username || url.password || /[?#]/.test(url.href) || hidePasskeys(url.pathname) !== url.pathname;
+  if (hasMore || url.hostname === '' || (url.protocol === 'udp:' && url.port === '')) return undefined;
+  return `${baseOf(url.href)}/announce`;
 }
 
 function endpointsOf({ address, clientPort: port, launch }: Announcing): Endpoint[] {

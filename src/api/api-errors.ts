@@ -43,13 +43,15 @@ const UNAVAILABLE = new Set([
   'IN_USE',
   'CLOSED',
 ]);
-/** Codes of errors of `Tracker.stepDown`, `removeMember`, `changeAdmission` and `users` that lead to status 409. */
+/** Codes of errors of `Tracker.stepDown`, `removeMember`, `changeAdmission`, `catalogue` and `users` that lead to status 409. */
 const CONFLICTS = new Set([
   'HANDOVER_FAILED',
   'MEMBER_ALIVE',
   'MEMBER_NEEDED',
   'ADMISSION_LIST_FULL',
   'OLD_MEMBERS',
+  'BLOCKED',
+  'CATALOGUE_FULL',
   'PASSKEY_TAKEN',
   'HASH_TAKEN',
   'TOO_MANY_USERS',

@@ -1,7 +1,13 @@
 // The schemas of the routes for published torrents.
 
 import { z } from 'zod';
-import { CATALOGUE_SORTS, MAX_STATED_URLS, PUBLISH_OUTCOMES, RECENT_DAYS } from '../tracker/base/catalogue.ts';
+import {
+  CATALOGUE_SORTS,
+  MAX_NAMED_WEB_SEEDS,
+  MAX_STATED_URLS,
+  PUBLISH_OUTCOMES,
+  RECENT_DAYS,
+} from '../tracker/base/catalogue.ts';
 import { count } from './number-schemas.ts';
 import { DEFAULT_PAGE, MAX_PAGE, Sha1Schema } from './schemas.ts';
 
@@ -17,7 +23,7 @@ export const TorrentSchema = z
     name: z.string(),
     size: count,
     comment: z.string().nullable(),
-    webSeeds: z.array(z.string()),
+    webSeeds: z.array(z.string()).meta({ description: `The first ${MAX_NAMED_WEB_SEEDS}. The torrent file has all` }),
     publishedAt: z.number().meta({ description: 'Unix time, milliseconds' }),
     retiredAt: z.number().nullable().meta({ description: 'The same; null while it is published' }),
     seeders: count,

@@ -170,6 +170,14 @@ export const ClusterSchema = z
       description:
         'URLs of all members, for a torrent that survives the loss of any of them. In a private tracker, PASSKEY stands for a passkey',
     }),
+    catalogue: z
+      .object({
+        published: count,
+        unseeded: count.meta({ description: 'Published torrents without a seeder' }),
+        unseededExamples: z.array(z.object({ sha1: z.string(), name: z.string() })),
+      })
+      .optional()
+      .meta({ description: 'Missing if the instance supports only feature level 5' }),
     featureLevel: count.meta({
       description: 'Formats that the members may use: the highest level that all of them support',
     }),

@@ -1,6 +1,7 @@
 import type { ClusterEvent } from '../cluster/cluster-event.ts';
 import type { ClusterStatus } from '../cluster/replicated-log.ts';
 import type { Certificate } from '../net/tls/certificate.ts';
+import type { CatalogueClient } from './assembly/catalogue-client.ts';
 import type {
   AdmissionChange,
   AdmissionPage,
@@ -46,6 +47,8 @@ export interface Tracker {
   readonly isPrivate: boolean;
   /** The users of a private tracker, and their totals. */
   readonly users: PrivateApi;
+  /** The published torrents. */
+  readonly catalogue: Pick<CatalogueClient, keyof CatalogueClient>;
   /** When the master's term began, in Unix milliseconds; null if there is no master, or it has not said so. */
   readonly masterSince: number | null;
   status(): ClusterStatus;
@@ -159,6 +162,9 @@ export interface TrackerMetrics {
   readonly contentsWithPeers: number;
   readonly peers: number;
   readonly seeders: number;
+  readonly publishedTorrents: number;
+  /** Those of them that have no seeder. */
+  readonly unseededTorrents: number;
   /** The WebSockets of this instance, and their peers. `peers` does not include them. */
   readonly websockets: number;
   readonly websocketPeers: number;

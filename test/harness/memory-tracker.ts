@@ -32,6 +32,7 @@ import type { Backup } from '../../src/tracker/db-manager/backup/backups.ts';
 import { type DumpFormat, formatDump } from '../../src/tracker/db-manager/dumps/dump-formats.ts';
 import { type Gzipped, gzipParts } from '../../src/tracker/db-manager/dumps/gzip-parts.ts';
 import { ContentsIndex } from '../../src/tracker/db-manager/listing/contents-index.ts';
+import { MemoryCatalogue } from '../../src/tracker/testing/memory-catalogue.ts';
 import { MemoryUsers } from '../../src/tracker/testing/memory-users.ts';
 import type { InstanceSettings, Tracker, TrackerMetrics } from '../../src/tracker/tracker.ts';
 
@@ -99,6 +100,7 @@ export class MemoryTracker implements Tracker {
   mayAnswer = true;
   isPrivate = false;
   readonly users = new MemoryUsers();
+  readonly catalogue = new MemoryCatalogue();
   readonly counters = Object.fromEntries(Object.keys(COUNTERS).map((name) => [name, 0])) as Record<CounterName, number>;
   readonly asked: TrackerHttpRequest[] = [];
   readonly #contents = new Map<string, StoredContent>();
@@ -290,6 +292,8 @@ export class MemoryTracker implements Tracker {
       contentsWithPeers: this.#contents.size,
       peers: peers.length,
       seeders: peers.filter((peer) => peer.left === 0).length,
+      publishedTorrents: 0,
+      unseededTorrents: 0,
       websockets: 0,
       websocketPeers: 0,
       answerLatency: this.answerLatency.slice(),

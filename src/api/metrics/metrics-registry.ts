@@ -219,6 +219,8 @@ const GAUGES: readonly { name: string; help: string; value: (metrics: TrackerMet
   { name: 'contents_with_peers', help: 'contents that have peers', value: (m) => m.contentsWithPeers },
   { name: 'peers', help: 'all peers, including seeders', value: (m) => m.peers },
   { name: 'seeders', help: 'peers with the complete content', value: (m) => m.seeders },
+  { name: 'published_torrents', help: 'torrents in the catalogue', value: (m) => m.publishedTorrents },
+  { name: 'unseeded_torrents', help: 'published torrents without a seeder', value: (m) => m.unseededTorrents },
   { name: 'websockets', help: 'open WebSockets at this instance', value: (m) => m.websockets },
   { name: 'websocket_peers', help: 'peers of the WebSockets at this instance', value: (m) => m.websocketPeers },
   { name: 'cluster_time_seconds', help: 'time since the cluster was formed', value: (m) => m.clusterTimeMs / 1_000 },

@@ -1,5 +1,5 @@
-import { encodeExtended, format } from 'content-disposition';
 import mime from 'mime';
+import { disposition } from '../disposition.ts';
 
 /**
  * A file may be a page made by a stranger. This keeps it from running scripts, from loading anything, and from counting as a page
@@ -10,8 +10,6 @@ const UNTRUSTED = "sandbox; default-src 'none'; img-src data:; style-src 'unsafe
 const HARMLESS =
   "default-src 'none'; img-src 'self'; media-src 'self'; object-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'";
 const HARMLESS_TYPE = /^(audio\/|video\/|image\/(?!svg)|application\/pdf$)/;
-/** curl cuts a name at a quote or backslash, and the others would disguise it in a terminal. */
-const UNFIT = /["\\\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
 
 /**
  * Returns the headers with which a browser shows or saves a file of a content, without giving it any rights.
@@ -30,17 +28,4 @@ export function fileHeaders(path: string, type: 'inline' | 'attachment'): Record
     'cross-origin-resource-policy': 'same-origin',
     'referrer-policy': 'no-referrer',
   };
-}
-
-/**
- * Browsers take the exact name from `filename*` (RFC 6266). `curl -OJ` reads only `filename`, and saves its bytes as they are. They are
- * UTF-8 here, because most scripts cannot be written in ASCII.
- */
-function disposition(name: string, type: string): string {
-  // Node sends each character of a header as one byte.
-  const filename = Buffer.from(name.replace(UNFIT, '_')).toString('latin1');
-  // Browsers would decode a percent sign in `filename`.
-  const isExact = filename === name && !name.includes('%');
-  const parameters = { filename, ...(!isExact && { 'filename*': encodeExtended(name) }) };
-  return format({ type, parameters });
 }

@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http';
 import { type ClusterEvent, eventText } from '../../cluster/cluster-event.ts';
 import type { ClusterStatus } from '../../cluster/replicated-log.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
-import { announceUrlsOf } from '../announce-urls.ts';
+import { announceUrlsOf, fromStatedUrls } from '../announce-urls.ts';
 import { MAX_CLUSTER_MS, MAX_TIMELINE, MIN_CLUSTER_MS, SAMPLE_MS } from '../event-limits.ts';
 import type { Snapshot, TimelineEvent } from '../event-schemas.ts';
 import { EventStreams, streamText } from '../event-streams.ts';
@@ -79,8 +79,12 @@ export class InstanceEvents {
     const behind = this.#behind.behind(status, performance.now());
     const cluster = clusterJson(this.#members.complete(status, Date.now()), this.#tracker.masterSince, behind);
     const https = this.#https?.describe();
-    const announceUrls = announceUrlsOf(cluster.members, this.#tracker.isPrivate);
-    return { ...cluster, announceUrls, joinCommand: joinCommandOf(this.#tracker), ...(https && { https }) };
+    const { isPrivate, catalogue } = this.#tracker;
+    const stated = catalogue.state.announceUrls;
+    const announceUrls =
+      stated.length > 0 ? fromStatedUrls(stated, isPrivate) : announceUrlsOf(cluster.members, isPrivate);
+    const joinCommand = joinCommandOf(this.#tracker);
+    return { ...cluster, announceUrls, catalogue: catalogue.summary, joinCommand, ...(https && { https }) };
   }
 
   #changed(status: ClusterStatus): void {

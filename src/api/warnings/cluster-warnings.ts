@@ -4,6 +4,7 @@ import { waitingText } from '../../cluster/waiting-text.ts';
 import { authority } from '../../net/address.ts';
 import type { Member } from '../schemas.ts';
 import { aboutAccess } from './access-warnings.ts';
+import { aboutCatalogue } from './catalogue-warnings.ts';
 import { aboutCommitRule } from './commit-warnings.ts';
 import { aboutHttps } from './https-warnings.ts';
 import { howToRestart } from './launch-advice.ts';
@@ -38,6 +39,7 @@ export function warningsOf(cluster: KnownCluster, tracker = ownAddress(cluster))
     ...aboutCommitRule(cluster),
     ...aboutAccess(cluster),
     ...aboutHttps(cluster),
+    ...aboutCatalogue(cluster),
     ...aboutReleases(cluster),
     ...aboutSize(cluster),
   ];

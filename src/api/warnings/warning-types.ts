@@ -18,6 +18,7 @@ export interface ClusterWarning {
     | 'commit-rules'
     | 'access'
     | 'releases'
+    | 'unseeded'
     | 'earlier-cluster'
     | 'other-cluster'
     | 'replaced'

@@ -9,7 +9,7 @@ export class Announce {
   readonly infoHash = new Uint8Array(20);
   /** The same bytes, as the table takes them. */
   readonly infoHashWords = new Int32Array(this.infoHash.buffer);
-  /** Valid only for `completed`. */
+  /** By UDP, valid only if nothing is left. */
   readonly peerId = new Uint8Array(20);
   /** The peer's compact address: the sender's IP address and the announced port. Uses 6 or 18 bytes. */
   readonly address = new Uint8Array(18);

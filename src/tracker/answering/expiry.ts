@@ -104,6 +104,7 @@ export class Expiry {
   /** Returns false if the batch has no room. */
   #forget(swarm: number): boolean {
     const { swarms } = this.#table;
+    if (this.#state.admission.isPublished(swarms.records, swarm * RECORD_WORDS)) return true;
     // A peer is about to join the swarm.
     if (this.#groups.underWay.hasSwarm(swarms.records, swarm * RECORD_WORDS)) return true;
     if (!this.#makeRoom()) return false;

@@ -55,6 +55,11 @@ export class LogGroups {
     this.#open = this.#free.pop() as number;
   }
 
+  /** Says which operations may be written. */
+  get featureLevel(): number {
+    return this.#log.status.featureLevel;
+  }
+
   /** The number of the group that is open for operations. */
   get group(): number {
     return this.#open;

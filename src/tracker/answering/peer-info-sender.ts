@@ -1,19 +1,19 @@
-import { EVENT_COMPLETED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import { EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { IPV4_BYTES, IPV6_BYTES } from '../../net/address.ts';
 import type { ServingSettings } from '../base/configuration.ts';
 import { COUNTER, type Counters } from '../base/counters.ts';
-import { FLAG_COMPLETED, FLAG_IPV6, OP_ANNOUNCE, OP_TOUCH } from '../base/log/operations.ts';
+import { FLAG_IPV6, OP_ANNOUNCE, OP_STOP, OP_TOUCH } from '../base/log/operations.ts';
 import { MANY_PEERS } from '../base/sizes.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import { type Announce, LOTS } from './announce.ts';
+import { DownloadCounter, type Listed } from './download-counter.ts';
 import { LocalPeers } from './local-peers.ts';
 import type { LogGroups } from './log-group.ts';
 import { Namers } from './namers.ts';
 import { Newcomers } from './newcomers.ts';
 import { LOG, PeerLookup, TOUCH } from './peer-lookup.ts';
 import { Publications } from './publications.ts';
-import { RecentDownloads } from './recent-downloads.ts';
 import type { RenewalFeed } from './renewal-feed.ts';
 import { type Limit, SourceQuota, sourceOf } from './source-quota.ts';
 import type { TableRoom } from './table-room.ts';
@@ -31,7 +31,7 @@ export class PeerInfoSender extends PeerLookup {
   readonly #feed: RenewalFeed;
   readonly #quota: SourceQuota;
   readonly #namers: Namers;
-  readonly #downloads = new RecentDownloads();
+  readonly #downloads: DownloadCounter;
   readonly #publications = new Publications();
   readonly #newcomers = new Newcomers();
   /** The reason for the last verdict UNLISTED. */
@@ -43,6 +43,7 @@ export class PeerInfoSender extends PeerLookup {
     this.#groups = options.groups;
     this.#counters = options.counters;
     this.#room = options.room;
+    this.#downloads = new DownloadCounter(options.state, options.groups);
     this.#feed = options.feed;
     this.#namers = options.namers ?? new Namers();
     this.#quota = new SourceQuota(options.groups, options.serving.sourceLimits);
@@ -181,7 +182,7 @@ export class PeerInfoSender extends PeerLookup {
       return DROP;
     }
     const before = writer.bytes;
-    writer.stop(announce.family === 6 ? FLAG_IPV6 : 0, announce.infoHash, 0, announce.address, 0);
+    writer.stop(this.#flagsOf(OP_STOP, announce, store), announce.infoHash, 0, announce.address, 0);
     this.#quota.addBytes(source, writer.bytes - before);
     underWay.addPeer(announce.addressWords, 0, store.stride);
     this.#counters[COUNTER.announcesLogged]++;
@@ -200,11 +201,18 @@ export class PeerInfoSender extends PeerLookup {
     this.#groups.writer.shared(announce.infoHash, 0, isFirst, publication);
   }
 
+  /** For an operation on the peer last located. */
+  #flagsOf(code: number, announce: Announce, store: PeerStore): number {
+    const ofFamily = announce.family === 6 ? FLAG_IPV6 : 0;
+    if (code === OP_TOUCH) return ofFamily;
+    let listed: Listed = 'no';
+    if (this.slot >= 0) listed = store.isSeeder(this.swarm, this.slot) ? 'seeder' : 'leecher';
+    return ofFamily | this.#downloads.flagOf(announce, listed);
+  }
+
   #logPeer(code: number, announce: Announce, store: PeerStore): void {
     const { writer, underWay } = this.#groups;
-    const isDownload = code === OP_ANNOUNCE && announce.event === EVENT_COMPLETED && announce.left === 0;
-    const completed = isDownload && this.#downloads.counts(announce) ? FLAG_COMPLETED : 0;
-    const flags = (announce.family === 6 ? FLAG_IPV6 : 0) | completed;
+    const flags = this.#flagsOf(code, announce, store);
     writer.peer(code, flags, announce.infoHash, 0, announce.address, 0, announce.left);
     if (code === OP_TOUCH) {
       this.#groups.noteTouch();

@@ -43,6 +43,7 @@ import type { TcpListener } from '../front-ends/http/tcp-listener.ts';
 import { WebSocketFrontEnd } from '../front-ends/websocket/websocket-front-end.ts';
 import type { ServeClient } from '../threads/serve/serve-client.ts';
 import type { InstanceSettings, Tracker, TrackerMetrics } from '../tracker.ts';
+import { CatalogueClient } from './catalogue-client.ts';
 import { keepHandingOver } from './keep-handing-over.ts';
 import { lastRenewals } from './last-renewals.ts';
 import type { MorePorts } from './more-ports.ts';
@@ -86,6 +87,7 @@ export class TrackerInstance implements Tracker {
   readonly memberPort: number;
   readonly settings: InstanceSettings;
   readonly stopped: Promise<Error | undefined>;
+  readonly catalogue: CatalogueClient;
   readonly #parts: Parts;
   readonly #listing: ListingClient;
   readonly #queries: ContentsQueries;
@@ -119,6 +121,7 @@ export class TrackerInstance implements Tracker {
       commitIndex: () => client.status.commitIndex,
       clusterTimeMs: () => counters[GAUGE_CLUSTER_TIME_MS],
     });
+    this.catalogue = new CatalogueClient({ serve, database, listing: this.#listing, status: () => client.status });
     const logger = new Logger(configuration.logging, 'websocket');
     this.#webSockets = new WebSocketFrontEnd({
       ...configuration.webSockets,
@@ -232,6 +235,8 @@ export class TrackerInstance implements Tracker {
       contentsWithPeers: counters[GAUGE_CONTENTS_WITH_PEERS],
       peers: counters[GAUGE_PEERS],
       seeders: counters[GAUGE_SEEDERS],
+      publishedTorrents: this.catalogue.state.published,
+      unseededTorrents: this.catalogue.state.unseeded.count,
       websockets: this.#webSockets.sockets,
       websocketPeers: this.#webSockets.peers,
       answerLatency: readLatency(counters, LATENCY_ANSWER),

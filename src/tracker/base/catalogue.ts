@@ -2,6 +2,10 @@
 
 export const MAX_TORRENT_BYTES = 16 << 20;
 export const MAX_PUBLISHED = 1_000_000;
+/** A torrent file is logged, stored and sent in parts of this length. */
+export const PART_BYTES = 128 << 10;
+/** A magnet link and the API name this many web seeds. The torrent file has all. */
+export const MAX_NAMED_WEB_SEEDS = 10;
 export const MAX_STATED_URLS = 20;
 /** `recentDownloads` covers this many days, today included. */
 export const RECENT_DAYS = 30;
@@ -23,7 +27,16 @@ export interface TorrentFacts {
   readonly webSeeds: readonly string[];
 }
 
-export interface CatalogueEntry extends TorrentFacts {
+/** A torrent whose file is stored without trackers, see ../../bittorrent/published-torrent.ts. */
+export interface StoredTorrent extends TorrentFacts {
+  /** The length of the stored file. */
+  readonly bytes: number;
+  readonly trackersAt: number;
+  /** Of the stored file and the trackers, 16 hexadecimal digits. */
+  readonly digest: string;
+}
+
+export interface CatalogueEntry extends StoredTorrent {
   /** Unix time in milliseconds. */
   readonly publishedAt: number;
   /** The same; null while it is published. */
@@ -31,6 +44,40 @@ export interface CatalogueEntry extends TorrentFacts {
   /** Finished while it was published. */
   readonly downloads: number;
   readonly recentDownloads: number;
+}
+
+export interface SwarmCounts {
+  readonly seeders: number;
+  readonly leechers: number;
+}
+
+export type CountedEntry = CatalogueEntry & SwarmCounts;
+
+export interface CatalogueSummary {
+  readonly published: number;
+  /** Published torrents without a seeder. */
+  readonly unseeded: number;
+  readonly unseededExamples: { readonly sha1: string; readonly name: string }[];
+}
+
+/** What the serve thread tells the main thread. */
+export interface CatalogueState {
+  /** The last log entry that changed the catalogue, or which of its torrents are served. */
+  readonly index: bigint;
+  readonly published: number;
+  /** Those that the operator has stated. */
+  readonly announceUrls: readonly string[];
+  /** `sha1s` has the first few. */
+  readonly unseeded: { readonly count: number; readonly sha1s: readonly string[] };
+}
+
+export type CatalogueChange = { readonly retire: string } | { readonly announceUrls: readonly string[] };
+
+/** The last change of a torrent. */
+export interface TorrentChange {
+  readonly sha1: string;
+  readonly revision: number;
+  readonly isRetired: boolean;
 }
 
 export interface CatalogueQuery {
@@ -79,4 +126,12 @@ export function dayOf(unixMs: number): number {
 export function secondHashOf({ sha1, sha256 }: Pick<TorrentFacts, 'sha1' | 'sha256'>): string | undefined {
   const second = sha256?.slice(0, sha1.length);
   return second === sha1 ? undefined : second;
+}
+
+const SHORT_NAME_BYTES = 255;
+
+/** Returns the UTF-8 of a name, cut to the length that the list of contents allows. */
+export function shortName(name: string): Uint8Array {
+  const bytes = new Uint8Array(SHORT_NAME_BYTES);
+  return bytes.subarray(0, new TextEncoder().encodeInto(name, bytes).written);
 }

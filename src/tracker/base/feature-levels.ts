@@ -15,6 +15,8 @@ export const LEVELS = {
   unloggedRenewals: 5,
   /** Release 0.9.0: long lists change in one step, and networks can be blocked, with the operations DRAFT and NETWORK and their tables. */
   blocking: 6,
+  /** The same release: the operations CATALOGUE and DOWNLOADER, the flag FINISHED, and the catalogue's tables. */
+  catalogue: 6,
 } as const;
 
 /** The highest level that this program supports. */

@@ -1,10 +1,12 @@
 import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
 import { Queue } from '../../runtime/queue.ts';
 import { AdmissionChanges, type AdmissionChangesOptions } from '../answering/admission/admission-changes.ts';
+import { CatalogueChanges } from '../answering/catalogue/catalogue-changes.ts';
 import { raiseDownloadCounts } from '../answering/download-counts.ts';
 import { readIndex } from '../answering/read-index.ts';
 import { PrivateChanges } from '../answering/users/private-changes.ts';
 import type { AdmissionChange, ImportPlan, ImportResult } from '../base/admission.ts';
+import type { PublishOutcome, StoredTorrent } from '../base/catalogue.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { parseInfoHashList } from '../base/info-hash-list.ts';
 import { levelProblem } from '../base/level-problem.ts';
@@ -21,8 +23,8 @@ import type { AppliedIndex } from '../state/applied-index.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import { forAnyMaster, omitsFactors } from './level-5/forwarded-change.ts';
 import { importDuringUpgrade } from './level-5/import-during-upgrade.ts';
-import { ListUploads } from './list-uploads.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
+import { Uploads } from './uploads.ts';
 
 /** Handles the requests of operators and of the API. Any instance accepts them, and the master answers. */
 export class AdminRequests {
@@ -32,7 +34,9 @@ export class AdminRequests {
   readonly #forwarder: RequestForwarder;
   readonly #privateChanges: PrivateChanges;
   readonly #admissionChanges: AdmissionChanges;
-  readonly #uploads: ListUploads<ImportResult & { readonly index?: bigint }>;
+  readonly #catalogueChanges: CatalogueChanges;
+  readonly #lists: Uploads<ImportPlan, ImportResult & Logged>;
+  readonly #torrents: Uploads<StoredTorrent, { readonly outcome: PublishOutcome } & Logged>;
 
   constructor(options: AdminRequestsOptions) {
     const { log, state, applied, groups, forwarder } = options;
@@ -43,7 +47,9 @@ export class AdminRequests {
     this.#forwarder = forwarder;
     this.#privateChanges = new PrivateChanges(log, state, groups, queue);
     this.#admissionChanges = new AdmissionChanges({ ...options, queue });
-    this.#uploads = new ListUploads((plan, hashes) =>
+    this.#catalogueChanges = new CatalogueChanges(options);
+    this.#torrents = new Uploads((torrent, file) => this.#catalogueChanges.publish(torrent, file));
+    this.#lists = new Uploads((plan, hashes) =>
       this.#hasDrafts ? this.#admissionChanges.import(plan, hashes) : this.#importDuringUpgrade(plan, hashes),
     );
   }
@@ -59,10 +65,9 @@ export class AdminRequests {
 
   /** Returns the master's outcome, whether the master is this instance or another one. Never rejects. */
   async ask(request: AdminRequest): Promise<Outcome> {
-    if (request.type === 'change-admission' && isOfNetworks(request.change)) {
-      const problem = levelProblem(this.#log.status, LEVELS.blocking);
-      if (problem) return refused(problem);
-    }
+    const level = levelOf(request);
+    const problem = level === undefined ? undefined : levelProblem(this.#log.status, level);
+    if (problem) return refused(problem);
     if (this.#hasDrafts) return this.#askMaster(request);
     if (request.type === 'import-list') return this.answer(request);
     const denied = request.type === 'change-admission' ? deniedBy(request.change) : [];
@@ -111,7 +116,11 @@ export class AdminRequests {
         if (isReadBarrier(request.change)) return this.answer({ type: 'read-barrier' });
         return this.#admissionChanges.make(request.change).then(doneAt, refused);
       case 'import-list':
-        return this.#uploads.receive(request).then(doneWithImport, refused);
+        return this.#lists.receive(request).then(doneWithUpload, refused);
+      case 'publish':
+        return this.#torrents.receive(request).then(doneWithUpload, refused);
+      case 'change-catalogue':
+        return this.#catalogueChanges.make(request.change).then(doneAt, refused);
       case 'change-private':
         return this.#privateChanges.make(request.change).then(doneAt, refused);
       case 'raise-downloads':
@@ -144,9 +153,13 @@ function doneAt(index: bigint): Outcome {
   return doneWith({ index: String(index) });
 }
 
-function doneWithImport(imported: (ImportResult & { readonly index?: bigint }) | undefined): Outcome {
-  if (imported === undefined) return done();
-  const { index, ...result } = imported;
+interface Logged {
+  readonly index?: bigint;
+}
+
+function doneWithUpload(made: Logged | undefined): Outcome {
+  if (made === undefined) return done();
+  const { index, ...result } = made;
   return doneWith({ index: index?.toString(), result });
 }
 
@@ -158,6 +171,9 @@ function deniedBy(change: AdmissionChange): readonly string[] {
   return ('list' in change && change.list === 'deny' && change.add) || [];
 }
 
-function isOfNetworks(change: AdmissionChange): boolean {
-  return 'blockNetworks' in change || 'unblockNetworks' in change;
+/** Returns the feature level that a request needs, if a cluster may lack it. */
+function levelOf(request: AdminRequest): number | undefined {
+  if (request.type === 'publish' || request.type === 'change-catalogue') return LEVELS.catalogue;
+  if (request.type !== 'change-admission') return undefined;
+  return 'blockNetworks' in request.change || 'unblockNetworks' in request.change ? LEVELS.blocking : undefined;
 }

@@ -1,5 +1,6 @@
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { type AdmissionMode, MAX_LISTED } from '../base/admission.ts';
+import { MAX_PUBLISHED } from '../base/catalogue.ts';
 import {
   ADMISSION_ALLOW,
   ADMISSION_DENY,
@@ -15,14 +16,16 @@ import { TableFullError } from '../swarms/swarm-table.ts';
 import type { TableMemory } from '../swarms/table-memory.ts';
 
 /**
- * Decides which contents the tracker serves: all, all except those on the deny-list, or of these only those on the allow-list. A content
- * that the site has removed is not served in any mode.
+ * Decides which contents the tracker serves: all, all except those on the deny-list, or of these only those on the allow-list and the
+ * published ones. A content that the site has removed is not served in any mode.
  */
 export class ContentAdmission {
   readonly allow: InfoHashIndex;
   readonly deny: InfoHashIndex;
   /** Derived from `SiteContents`, and so neither stored nor hashed here. */
   readonly removed: InfoHashIndex;
+  /** The same for both hashes of the torrents in the `Catalogue`. */
+  readonly published: InfoHashIndex;
   /** Hash of the mode and both lists. */
   readonly hash = new StateHash();
   readonly #memory: TableMemory;
@@ -38,6 +41,7 @@ export class ContentAdmission {
     this.allow = new InfoHashIndex(LIST_CAPACITY, HASH_WORDS, memory);
     this.deny = new InfoHashIndex(LIST_CAPACITY, HASH_WORDS, memory);
     this.removed = new InfoHashIndex(MAX_LISTED, HASH_WORDS, memory);
+    this.published = new InfoHashIndex(2 * MAX_PUBLISHED, HASH_WORDS, memory);
     this.#mode = memory.fixed(Uint8Array, 1);
     this.#hasRemoved = memory.fixed(Uint8Array, 1);
   }
@@ -59,10 +63,23 @@ export class ContentAdmission {
 
   /** Returns true if the content with this info-hash (five words at `at`) is served. */
   admits(words: Int32Array, at: number): boolean {
-    if (this.isRemoved(words, at)) return false;
-    if (this.mode === ADMISSION_OPEN) return true;
-    if (this.mode === ADMISSION_ALLOW && this.allow.find(words, at) < 0) return false;
-    return this.deny.find(words, at) < 0;
+    if (this.mode === ADMISSION_ALLOW && this.allow.find(words, at) < 0 && !this.isPublished(words, at)) return false;
+    return !this.blocks(words, at);
+  }
+
+  /** Returns true if the content is refused even if it is allowed or published. */
+  blocks(words: Int32Array, at: number): boolean {
+    return this.isRemoved(words, at) || (this.mode !== ADMISSION_OPEN && this.deny.find(words, at) >= 0);
+  }
+
+  isPublished(words: Int32Array, at: number): boolean {
+    return this.published.find(words, at) >= 0;
+  }
+
+  setPublished(words: Int32Array, at: number, isPublished: boolean): void {
+    const id = this.published.find(words, at);
+    if (isPublished && id < 0) this.published.add(words, at);
+    if (!isPublished && id >= 0) this.published.remove(id);
   }
 
   isRemoved(words: Int32Array, at: number): boolean {
@@ -107,6 +124,7 @@ export class ContentAdmission {
     this.allow.clear();
     this.deny.clear();
     this.removed.clear();
+    this.published.clear();
     this.#hasRemoved[0] = 0;
     this.hash.clear();
   }

@@ -8,13 +8,16 @@ import {
   batchTime,
   draftPartAt,
   FLAG_COMPLETED,
+  FLAG_FINISHED,
   FLAG_IPV6,
   networkAt,
   OP_ADMISSION_ADD,
   OP_ADMISSION_MODE,
   OP_ADMISSION_REMOVE,
   OP_ANNOUNCE,
+  OP_CATALOGUE,
   OP_CONTENT,
+  OP_DOWNLOADER,
   OP_DOWNLOADS,
   OP_DRAFT,
   OP_FORGET,
@@ -31,12 +34,16 @@ import {
   takeoversAt,
   viewOf,
 } from '../base/log/operations.ts';
+import { isChangeAt } from '../base/log/private-operations.ts';
+import type { PeerStore } from '../swarms/peer-store.ts';
 import { StateHash } from '../swarms/state-hash.ts';
 import { nameDigest, SwarmTable } from '../swarms/swarm-table.ts';
 import { AdmissionDraft } from './admission-draft.ts';
 import { BlockedNetworks } from './blocked-networks.ts';
+import { Catalogue } from './catalogue.ts';
 import type { ClusterClock } from './cluster-clock.ts';
 import { ConnectionIds } from './connection-ids.ts';
+import { RecentDownloads } from './recent-downloads.ts';
 import { ServedState } from './served-state.ts';
 import { PrivateState } from './users/private-state.ts';
 
@@ -48,7 +55,11 @@ export class TrackerState extends ServedState implements StateMachine {
   readonly users = new PrivateState(this.admission);
   readonly draft = new AdmissionDraft(this.admission);
   readonly blockedNetworks = new BlockedNetworks();
+  readonly catalogue = new Catalogue(this.table, this.admission);
+  readonly recentDownloads = new RecentDownloads();
   readonly clock: ClusterClock;
+  /** See `CatalogueState.index`. */
+  catalogueIndex = 0n;
   /** True while the cluster is about to get an allow-list, see threads/serve/allow-list-wait.ts. */
   awaitsAllowList = false;
   /** Batches applied since the start. */
@@ -70,13 +81,13 @@ export class TrackerState extends ServedState implements StateMachine {
   }
 
   /**
-   * A 64-bit hash, in hexadecimal, of the contents, their peers, the admission rules, and the users. Instances with the
+   * A 64-bit hash, in hexadecimal, of the contents, their peers, the admission rules, the catalogue and the users. Instances with the
    * same log position have the same hash, whether they applied the log or loaded a snapshot.
    */
   get stateHash(): string {
-    const { table, admission, users } = this;
+    const { table, admission, blockedNetworks, catalogue, users } = this;
     const peers = this.renewsInMemory ? table.peersHash : table.timedPeersHash;
-    return StateHash.ofAll([table.swarmsHash, peers, admission.hash, this.blockedNetworks.hash, users.hash]);
+    return StateHash.ofAll([table.swarmsHash, peers, admission.hash, blockedNetworks.hash, catalogue.hash, users.hash]);
   }
 
   get admissionSummary(): AdmissionSummary {
@@ -105,12 +116,13 @@ export class TrackerState extends ServedState implements StateMachine {
     this.draft.clear();
     this.blockedNetworks.clear();
     this.users.clear();
+    this.catalogue.clear();
     this.clock.reset();
     this.takeovers = [];
     this.connectionIds = undefined;
   }
 
-  apply(_index: bigint, batch: Uint8Array): void {
+  apply(index: bigint, batch: Uint8Array): void {
     const view = viewOf(batch);
     const time = batchTime(batch, view);
     this.clock.advanceTo(time);
@@ -118,6 +130,7 @@ export class TrackerState extends ServedState implements StateMachine {
     for (let at = BATCH_HEADER_BYTES; at < batch.length;) {
       const length = operationLength(batch, at);
       this.#applyOperation(batch, view, at, length, seen);
+      if (batch[at] > OP_FORGET && this.#concernsCatalogue(batch, at)) this.catalogueIndex = index;
       this.table.memory.stamps.publish();
       at += length;
     }
@@ -139,6 +152,15 @@ export class TrackerState extends ServedState implements StateMachine {
   /** @param key the key for connection IDs, 16 bytes */
   setSecret(key: Uint8Array): void {
     this.connectionIds = new ConnectionIds(key);
+  }
+
+  /** Whether the operation may have changed which torrents the instance hands out. */
+  #concernsCatalogue(batch: Uint8Array, at: number): boolean {
+    const code = batch[at];
+    if (code === OP_CATALOGUE) return true;
+    if (this.catalogue.torrents.size === 0) return false;
+    if (code === OP_PRIVATE) return isChangeAt(batch, at);
+    return code === OP_DRAFT || (code >= OP_ADMISSION_MODE && code <= OP_ADMISSION_REMOVE);
   }
 
   #applyOperation(batch: Uint8Array, view: DataView, at: number, length: number, now: number): void {
@@ -165,7 +187,7 @@ export class TrackerState extends ServedState implements StateMachine {
       case OP_FORGET: {
         this.#loadHash(batch, at + 1);
         const swarm = this.table.swarms.find(this.#hash, 0);
-        if (swarm >= 0) this.table.forget(swarm);
+        if (swarm >= 0 && !this.admission.isPublished(this.#hash, 0)) this.table.forget(swarm);
         return;
       }
       case OP_ADMISSION_MODE:
@@ -184,6 +206,12 @@ export class TrackerState extends ServedState implements StateMachine {
       case OP_PRIVATE:
         this.users.apply(batch, at, now);
         return;
+      case OP_CATALOGUE:
+        this.catalogue.apply(batch, at, now);
+        return;
+      case OP_DOWNLOADER:
+        this.recentDownloads.add(view.getFloat64(at + 1, true));
+        return;
       case OP_TAKEOVERS:
         this.takeovers = takeoversAt(batch, at);
         return;
@@ -199,6 +227,7 @@ export class TrackerState extends ServedState implements StateMachine {
     const addressBytes = flags & FLAG_IPV6 ? ADDRESS_BYTES_6 : ADDRESS_BYTES_4;
     this.#loadHash(batch, at + PEER_INFO_HASH);
     for (let i = 0; i < addressBytes; i++) this.#addressBytes[i] = batch[at + PEER_ADDRESS + i];
+    if (flags & FLAG_FINISHED) this.#finish(store);
     if (batch[at] === OP_ANNOUNCE) {
       const left = view.getFloat64(at + length - 8, true);
       const swarm = table.open(this.#hash, 0, now);
@@ -212,6 +241,15 @@ export class TrackerState extends ServedState implements StateMachine {
     if (batch[at] === OP_TOUCH) table.touch(swarm, store, this.#address, 0, now);
     else if (batch[at] === OP_STOP) table.remove(swarm, store, this.#address, 0, FOREVER, now);
     else table.remove(swarm, store, this.#address, 0, cutoffAt(view, at + PEER_ADDRESS + addressBytes), now);
+  }
+
+  #finish(store: PeerStore): void {
+    const { table } = this;
+    const swarm = table.swarms.find(this.#hash, 0);
+    if (swarm < 0) return;
+    const before = table.completedOf(swarm);
+    table.finish(swarm, store, this.#address, 0);
+    this.downloads += table.completedOf(swarm) - before;
   }
 
   #loadHash(batch: Uint8Array, at: number): void {

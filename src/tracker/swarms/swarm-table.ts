@@ -152,6 +152,12 @@ export class SwarmTable {
     this.#togglePeer(swarm, store, words, at, seeder, latest, 1);
   }
 
+  /** Counts a download if the peer is listed as a leecher. */
+  finish(swarm: number, store: PeerStore, words: Uint16Array, at: number): void {
+    const slot = store.find(swarm, words, at);
+    if (slot >= 0 && !store.isSeeder(swarm, slot)) this.setCompleted(swarm, this.completedOf(swarm) + 1);
+  }
+
   /** Updates when a peer was last seen. Does nothing if the peer is not in the swarm. */
   touch(swarm: number, store: PeerStore, words: Uint16Array, at: number, seen: number): void {
     const slot = store.find(swarm, words, at);
@@ -191,7 +197,10 @@ export class SwarmTable {
 
   /** Stores the digest of the content's name, unless it already has one. */
   setName(swarm: number, tag: number): void {
-    if (this.isNamed(swarm)) return;
+    if (!this.isNamed(swarm)) this.rename(swarm, tag);
+  }
+
+  rename(swarm: number, tag: number): void {
     this.#toggleSwarm(swarm, -1);
     this.#records[swarm * RECORD_WORDS + NAME_TAG] = tag;
     this.#toggleSwarm(swarm, 1);

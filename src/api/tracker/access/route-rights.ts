@@ -12,6 +12,12 @@ export const ROUTE_RIGHTS: Readonly<Record<string, Rights>> = {
   'GET /api/v1/identity': 'stranger',
   'GET /api/v1/caller': 'stranger',
   'OPTIONS /api/v1/*': 'stranger',
+  // On a private tracker these ask for a passkey themselves.
+  'GET /torrents': 'stranger',
+  'GET /torrents/': 'stranger',
+  'GET /torrents/feed.xml': 'stranger',
+  'GET /torrents/changes.json': 'stranger',
+  'GET /torrents/:file': 'stranger',
 
   'GET /metrics': 'viewer',
   [`GET ${STATS_ROUTE}`]: 'viewer',
@@ -21,6 +27,11 @@ export const ROUTE_RIGHTS: Readonly<Record<string, Rights>> = {
   'GET /api/v1/cluster/agreement': 'viewer',
   'GET /api/v1/events': 'viewer',
   'GET /api/v1/settings': 'viewer',
+  'GET /api/v1/torrents': 'viewer',
+  'GET /api/v1/torrents/:sha1': 'viewer',
+  'GET /api/v1/downloads': 'viewer',
+  'GET /api/v1/downloads.csv': 'viewer',
+  'GET /api/v1/announce-urls': 'viewer',
   'GET /api/v1/contents': 'viewer',
   // Only a named viewer gets its peers.
   'GET /api/v1/contents/:sha1': 'viewer',
@@ -31,6 +42,10 @@ export const ROUTE_RIGHTS: Readonly<Record<string, Rights>> = {
 
   'POST /api/v1/cluster/step-down': 'administrator',
   'DELETE /api/v1/cluster/members/:id': 'administrator',
+  'POST /api/v1/torrents': 'administrator',
+  'POST /api/v1/torrents/wait': 'administrator',
+  'DELETE /api/v1/torrents/:sha1': 'administrator',
+  'PUT /api/v1/announce-urls': 'administrator',
   'GET /api/v1/backup': 'administrator',
   'GET /api/v1/admission': 'administrator',
   'GET /api/v1/admission/summary': 'administrator',

@@ -82,7 +82,8 @@ function refusedPeers({ table, admission }: TrackerState, change: AdmissionChang
   };
   return (swarm) => {
     if (!admission.admits(table.swarms.records, swarm * RECORD_WORDS)) return 0;
-    const isRefused = mode !== 'open' && (isListed('deny', swarm) || (mode === 'allow' && !isListed('allow', swarm)));
+    const isAllowed = isListed('allow', swarm) || admission.isPublished(table.swarms.records, swarm * RECORD_WORDS);
+    const isRefused = mode !== 'open' && (isListed('deny', swarm) || (mode === 'allow' && !isAllowed));
     return isRefused ? table.seedersOf(swarm) + table.leechersOf(swarm) : 0;
   };
 }

@@ -15,7 +15,7 @@ import type { Announce } from '../announce.ts';
 import type { LogGroups } from '../log-group.ts';
 import { DROP, type PeerInfoSender, REFUSED, WAIT } from '../peer-info-sender.ts';
 import { Departures } from './departures.ts';
-import { hashPasskey } from './passkeys.ts';
+import { judgePasskey } from './judge-passkey.ts';
 import * as refusals from './refusals.ts';
 
 /** The fields of an announce that only a private tracker reads. `Announce.peerId` must be set too. */
@@ -64,11 +64,9 @@ export class PrivateGate {
 
   /** Returns the owner of a passkey that is valid now. Otherwise sets `refusal`. Call this before any other work on a request. */
   identify(passkey: string): User | undefined {
-    const user = this.#options.state.users.ownerOf(hashPasskey(passkey));
-    if (user === undefined) this.#refuse(passkey === '' ? refusals.NO_PASSKEY : refusals.WRONG_PASSKEY);
-    else if (!user.isEnabled) this.#refuse(refusals.DISABLED);
-    else if (user.expiresAt !== null && Date.now() >= user.expiresAt) this.#refuse(refusals.EXPIRED);
-    else return user;
+    const user = judgePasskey(this.#options.state.users, passkey);
+    if (typeof user !== 'string') return user;
+    this.#refuse(user);
     return undefined;
   }
 

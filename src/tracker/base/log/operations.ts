@@ -11,7 +11,7 @@
  * TOUCH            flags 1, info-hash 20, address 6 or 18, left 8   marks an existing peer as seen; never adds one
  * STOP             flags 1, info-hash 20, address 6 or 18           removes the peer
  * CONTENT          info-hash 20, size 8, name length 1, name        names the content if it has no name yet
- * FORGET           info-hash 20                                     drops a swarm without peers
+ * FORGET           info-hash 20                                     drops a swarm without peers, unless it is published
  * ADMISSION_MODE   mode 1                                           open, allow-list or deny-list
  * ADMISSION_ADD    list 1, info-hash 20                             puts the info-hash on the list
  * ADMISSION_REMOVE list 1, info-hash 20                             removes it from the list
@@ -23,6 +23,8 @@
  * TAKEOVERS        count 1, as many times 4                         replaces the times of takeovers (lifetimes.ts)
  * DRAFT            flags 1, length 4, draft 4, admission operations a part of a change too large for one batch (`DraftPart`)
  * NETWORK          blocked 1, length 1, the network as text         blocks a network, or unblocks it
+ * CATALOGUE        version 1, length 4, the rest                    published torrents (catalogue-operations.ts)
+ * DOWNLOADER       digest 8                                         a client whose download counts (download-counter.ts)
  * ```
  *
  * A stored log may also have those of old-operations.ts. A program stops at an operation that it does not know, so write a new one
@@ -54,6 +56,8 @@ export const OP_PRIVATE = 13;
 export const OP_TAKEOVERS = 14;
 export const OP_DRAFT = 15;
 export const OP_NETWORK = 16;
+export const OP_CATALOGUE = 17;
+export const OP_DOWNLOADER = 18;
 
 /** Bytes of ADMISSION_ADD and ADMISSION_REMOVE. */
 export const ADMISSION_OPERATION_BYTES = 22;
@@ -84,6 +88,8 @@ export const PRIVATE_HEAD_BYTES = 6;
 export const FLAG_IPV6 = 1;
 /** The peer reported `completed`. This counts as a download if it was not a seeder before. */
 export const FLAG_COMPLETED = 2;
+/** The peer has nothing left, in an ANNOUNCE or a STOP. This counts as a download if it is listed as a leecher. */
+export const FLAG_FINISHED = 4;
 
 /** Flags of SHARED. */
 /** The announce came from the peer that brought the content to the tracker. */
@@ -111,6 +117,8 @@ export const MAX_OPERATION_BYTES = 512;
 export const ADMISSION_OPEN = 0;
 export const ADMISSION_ALLOW = 1;
 export const ADMISSION_DENY = 2;
+/** Only in the table ADMISSION: the hashes of the published torrents, which count as allowed. */
+export const ADMISSION_PUBLISHED = 3;
 /** The names of these numbers, which stand for modes and for lists. */
 export const ADMISSION_NAMES = ['open', 'allow', 'deny'] as const;
 
@@ -236,6 +244,12 @@ export class BatchWriter {
     this.#copy(Buffer.from(network, 'latin1'), 0, network.length);
   }
 
+  downloader(digest: number): void {
+    this.#code(OP_DOWNLOADER);
+    this.#view.setFloat64(this.#length, digest, true);
+    this.#length += 8;
+  }
+
   secret(key: Uint8Array): void {
     this.#code(OP_SECRET);
     this.#copy(key, 0, 16);
@@ -265,7 +279,10 @@ export class BatchWriter {
 
   /** Writes an operation that is encoded already. The batch must have room for all `length` bytes. */
   encoded(operation: Uint8Array, length: number): void {
-    this.#copy(operation, 0, length);
+    if (length > MAX_OPERATION_BYTES) {
+      this.#bytes.set(operation.subarray(0, length), this.#length);
+      this.#length += length;
+    } else this.#copy(operation, 0, length);
     this.#operations++;
   }
 
@@ -346,10 +363,13 @@ function lengthByCode(batch: Uint8Array, at: number): number {
       return 2 + 4 * (batch[at + 1] ?? 0);
     case OP_NETWORK:
       return 3 + (batch[at + 2] ?? 0);
+    case OP_DOWNLOADER:
+      return 9;
     case OP_DRAFT:
+    case OP_CATALOGUE:
     case OP_PRIVATE: {
       const length = batch[at + 2] | (batch[at + 3] << 8) | (batch[at + 4] << 16) | (batch[at + 5] << 24);
-      return Math.max(length >>> 0, batch[at] === OP_DRAFT ? DRAFT_HEAD_BYTES : PRIVATE_HEAD_BYTES);
+      return Math.max(length >>> 0, batch[at] === OP_PRIVATE ? PRIVATE_HEAD_BYTES : DRAFT_HEAD_BYTES);
     }
     default:
       throw new BatchError(`operation ${batch[at]} at byte ${at} is unknown to this version; upgrade the program`);

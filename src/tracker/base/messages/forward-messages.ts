@@ -17,6 +17,7 @@
 
 import type { TrackerTarget } from '../../../bittorrent/tracker-target.ts';
 import type { AdmissionChange, ImportPlan } from '../admission.ts';
+import type { CatalogueChange, StoredTorrent } from '../catalogue.ts';
 import type { PrivateChange } from '../user-records.ts';
 
 export const KIND_DATAGRAMS = 1;
@@ -76,14 +77,13 @@ export interface WayStamp {
 /** How often each content was downloaded, as another tracker has counted it. */
 export type DownloadCounts = readonly (readonly [sha1: string, downloads: number])[];
 
-/** A part of a list, see forwarding/list-uploads.ts. It goes to another instance only from feature level 6 on. */
-export interface ImportRequest {
-  readonly type: 'import-list';
+/** A part of a list or a torrent file, see forwarding/uploads.ts. It goes to another instance only from feature level 6 on. */
+export interface UploadPart<Plan> {
   /** The same for all parts. */
   readonly upload: string;
   readonly isFirst: boolean;
-  readonly plan: ImportPlan;
-  /** The length of all packed hashes, and the offset of this part in them. */
+  readonly plan: Plan;
+  /** The length of the whole, and the offset of this part in it. */
   readonly bytes: number;
   readonly at: number;
   /** In base64. */
@@ -94,7 +94,9 @@ export type AdminRequest =
   /** Done once the asking instance has applied every change that was acknowledged before. */
   | { readonly type: 'read-barrier' }
   | { readonly type: 'change-admission'; readonly change: AdmissionChange }
-  | ImportRequest
+  | ({ readonly type: 'import-list' } & UploadPart<ImportPlan>)
+  | ({ readonly type: 'publish' } & UploadPart<StoredTorrent>)
+  | { readonly type: 'change-catalogue'; readonly change: CatalogueChange }
   | { readonly type: 'change-private'; readonly change: PrivateChange }
   | { readonly type: 'step-down' }
   | { readonly type: 'raise-downloads'; readonly counts: DownloadCounts }

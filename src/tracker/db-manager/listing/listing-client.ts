@@ -3,10 +3,11 @@ import { type LogSettings, SILENT } from '../../../runtime/logger.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ThrownError } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
+import type { CatalogueReader } from '../catalogue/catalogue-reader.ts';
 import type { ContentsReader } from '../tables/contents-reader.ts';
 import type { IndexQuery } from './contents-index.ts';
 import type { ListedPage, QueryTiming } from './index-keeper.ts';
-import type { ListingCalls, ListingQuestion, ListingThreadOptions } from './listing-messages.ts';
+import type { ListingCalls, ListingQuestion, ListingThreadOptions, Reading } from './listing-messages.ts';
 
 /** Contents cannot be searched or sorted (now). `code` says why. */
 export class ListingError extends CodedError {
@@ -18,8 +19,15 @@ export class ListingError extends CodedError {
 
 /** Maximum number of waiting queries. Further ones are refused. */
 export const MAX_WAITING_QUERIES = 64;
+/** The same for the catalogue. Its limit is separate, so that a crowd of visitors does not lock the operator out. */
+const MAX_WAITING_VISITS = 1_024;
 /** After this long without a query, the thread ends and frees its memory. */
 const IDLE_MS = 60_000;
+
+interface Limit {
+  waiting: number;
+  readonly most: number;
+}
 
 /** Searches and sorts the contents on a separate thread, which starts with the first query. */
 export class ListingClient {
@@ -29,6 +37,8 @@ export class ListingClient {
   #thread: ThreadCalls<ListingCalls> | undefined;
   #idle: NodeJS.Timeout | undefined;
   #privateIndex = 0n;
+  readonly #queries: Limit = { waiting: 0, most: MAX_WAITING_QUERIES };
+  readonly #visits: Limit = { waiting: 0, most: MAX_WAITING_VISITS };
   #closed = false;
 
   /** @param path the tables. Their writer must have opened them before. */
@@ -45,7 +55,7 @@ export class ListingClient {
 
   /** @throws {ListingError} BAD_CURSOR, TOO_MANY_CONTENTS, OVERLOADED, CLOSED or LISTING_FAILED */
   query(query: IndexQuery, timing: QueryTiming = {}): Promise<ListedPage> {
-    return this.#use((thread) => thread.call('query', query, timing));
+    return this.#use(this.#queries, (thread) => thread.call('query', query, timing));
   }
 
   /** Reads the tables as they are, without their backlog. @throws {ListingError} */
@@ -53,9 +63,22 @@ export class ListingClient {
     question: Question,
     ...parameters: Parameters<ContentsReader[Question]>
   ): Promise<ReturnType<ContentsReader[Question]>> {
-    const { answer, privateIndex } = await this.#use((thread) => thread.call('read', question, parameters));
+    return this.#answerOf(await this.#use(this.#queries, (thread) => thread.call('read', question, parameters)));
+  }
+
+  /** Does the same for the catalogue. */
+  async readCatalogue<Question extends keyof CatalogueReader>(
+    question: Question,
+    ...parameters: Parameters<CatalogueReader[Question]>
+  ): Promise<ReturnType<CatalogueReader[Question]>> {
+    return this.#answerOf(
+      await this.#use(this.#visits, (thread) => thread.call('readCatalogue', question, parameters)),
+    );
+  }
+
+  #answerOf<Answer>({ answer, privateIndex }: Reading): Answer {
     this.#privateIndex = privateIndex;
-    return answer as ReturnType<ContentsReader[Question]>;
+    return answer as Answer;
   }
 
   /** Like `TablesProgress.privateIndex`, as of the last `read`. */
@@ -63,17 +86,19 @@ export class ListingClient {
     return this.#privateIndex;
   }
 
-  async #use<Answer>(call: (thread: ThreadCalls<ListingCalls>) => Promise<Answer>): Promise<Answer> {
+  async #use<Answer>(limit: Limit, call: (thread: ThreadCalls<ListingCalls>) => Promise<Answer>): Promise<Answer> {
     if (this.#closed) throw new ListingError('CLOSED', 'this instance is stopping');
     this.#thread ??= this.#start();
     const thread = this.#thread;
-    if (thread.waiting >= MAX_WAITING_QUERIES) {
+    if (limit.waiting >= limit.most) {
       throw new ListingError('OVERLOADED', 'too many searches are running; try again in a second');
     }
     clearTimeout(this.#idle);
+    limit.waiting++;
     try {
       return await call(thread);
     } finally {
+      limit.waiting--;
       clearTimeout(this.#idle);
       if (thread === this.#thread && thread.waiting === 0)
         this.#idle = setTimeout(() => this.#rest(), this.#idleMs).unref();

@@ -1,4 +1,5 @@
 import type { LogSettings } from '../../../runtime/logger.ts';
+import type { CatalogueReader } from '../catalogue/catalogue-reader.ts';
 import type { IndexQuery } from './contents-index.ts';
 import type { ListedPage, QueryTiming } from './index-keeper.ts';
 
@@ -11,9 +12,16 @@ export interface ListingThreadOptions {
 /** Methods of ContentsReader. */
 export type ListingQuestion = 'content' | 'contentsOf' | 'rows';
 
+export interface Reading {
+  readonly answer: unknown;
+  /** The last log entry in the tables if the tracker is private, and otherwise 0. */
+  readonly privateIndex: bigint;
+}
+
 /** What the listing thread offers to the main thread. */
 export interface ListingCalls {
   query(query: IndexQuery, timing: QueryTiming): ListedPage;
-  /** Reads the tables as they are. `privateIndex` is their last log entry if the tracker is private, and otherwise 0. */
-  read(question: ListingQuestion, parameters: readonly unknown[]): { answer: unknown; privateIndex: bigint };
+  /** Reads the tables as they are. */
+  read(question: ListingQuestion, parameters: readonly unknown[]): Reading;
+  readCatalogue(question: keyof CatalogueReader, parameters: readonly unknown[]): Reading;
 }

@@ -3,15 +3,16 @@ import { closeQuietly, storageError } from '../../../runtime/files/sqlite-file.t
 import { Logger } from '../../../runtime/logger.ts';
 import { answerCalls } from '../../../runtime/threads/answer-calls.ts';
 import { lowerThreadPriority } from '../../../runtime/threads/thread-priority.ts';
+import { CatalogueReader } from '../catalogue/catalogue-reader.ts';
 import { ContentsReader } from '../tables/contents-reader.ts';
 import { TABLES_FORMAT } from '../tables/schema.ts';
 import { openForContents } from '../tables/select-contents.ts';
 import { readMeta } from '../tables/table-loader.ts';
 import { IndexKeeper } from './index-keeper.ts';
-import type { ListingCalls, ListingThreadOptions } from './listing-messages.ts';
+import type { ListingCalls, ListingThreadOptions, Reading } from './listing-messages.ts';
 import { readContents } from './read-contents.ts';
 
-// The thread that searches and sorts contents. It only reads the tables, and has a low priority.
+// The thread that searches and sorts contents, and reads the catalogue. It only reads the tables, and has a low priority.
 
 const { path, logging } = workerData as ListingThreadOptions;
 
@@ -20,7 +21,9 @@ lowerThreadPriority();
 
 const logger = new Logger(logging, 'listing');
 const db = openForContents(path);
-const reader = ContentsReader.open(path, Number);
+const readerDb = openForContents(path);
+const reader = new ContentsReader(path, readerDb, Number);
+const catalogue = new CatalogueReader(readerDb);
 const keeper = new IndexKeeper({
   appliedIndex: () => readMeta(db).appliedIndex,
   read: async (index) => {
@@ -45,9 +48,9 @@ answerCalls<ListingCalls>(
         throw error instanceof Error && 'errcode' in error ? storageError(path, TABLES_FORMAT.what, error) : error;
       }
     },
-    read(question, parameters) {
-      const answer: unknown = Reflect.apply(reader[question], reader, parameters);
-      return { answer, privateIndex: reader.isPrivate() ? readMeta(db).appliedIndex : 0n };
+    read: (question, parameters) => reading(Reflect.apply(reader[question], reader, parameters)),
+    readCatalogue(question, parameters) {
+      return reading(reader.atOneMoment(() => Reflect.apply(catalogue[question], catalogue, parameters)));
     },
   },
   () => {
@@ -55,3 +58,7 @@ answerCalls<ListingCalls>(
     closeQuietly(db);
   },
 );
+
+function reading(answer: unknown): Reading {
+  return { answer, privateIndex: reader.isPrivate() ? readMeta(readerDb).appliedIndex : 0n };
+}

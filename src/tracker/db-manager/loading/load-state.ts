@@ -1,5 +1,7 @@
+import { endsStep } from '../../../runtime/steps.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { nameDigest } from '../../swarms/swarm-table.ts';
+import { readCatalogueHead, readPublished } from '../catalogue/catalogue-tables.ts';
 import { loadTablesInPages } from '../tables/table-loader.ts';
 import { loadUsers } from './load-users.ts';
 
@@ -42,6 +44,7 @@ function* loadPages(path: string, state: TrackerState): Generator<void, bigint> 
   yield* loadTablesInPages(path, {
     meta(meta) {
       appliedIndex = meta.appliedIndex;
+      state.catalogueIndex = appliedIndex;
       now = Math.floor(meta.clusterTimeMs / 1000);
       // Tables without any applied batch do not have the cluster's time.
       if (meta.clusterTimeMs > 0) state.clock.advanceTo(meta.clusterTimeMs);
@@ -52,6 +55,14 @@ function* loadPages(path: string, state: TrackerState): Generator<void, bigint> 
       state.takeovers = times;
     },
     users: (db) => loadUsers(db, state.users),
+    *catalogue(db) {
+      state.catalogue.head = readCatalogueHead(db);
+      let count = 0;
+      for (const torrent of readPublished(db)) {
+        state.catalogue.put(torrent);
+        if (endsStep(count++)) yield;
+      }
+    },
     admission: (list, infoHash) => admission.add(list, infoHash),
     draft: (part) => state.draft.add(part),
     blockedNetwork: (network) => state.blockedNetworks.set(network, true),

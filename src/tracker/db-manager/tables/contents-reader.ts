@@ -62,12 +62,12 @@ export class ContentsReader {
 
   /** @throws {StorageError} if the file is damaged */
   isPrivate(): boolean {
-    return this.#atOneMoment(() => readSite(this.#db).isPrivate);
+    return this.atOneMoment(() => readSite(this.#db).isPrivate);
   }
 
   /** @throws {StorageError} if the file is damaged; {@link TooManyMatchesError} */
   contents({ after = '', limit, name }: Pick<ContentsQuery, 'after' | 'limit' | 'name'>): Omit<ContentsPage, 'total'> {
-    return this.#atOneMoment(() => {
+    return this.atOneMoment(() => {
       const rows =
         name === undefined
           ? (this.#contents(after, limit + 1) as Content[])
@@ -79,12 +79,12 @@ export class ContentsReader {
 
   /** Returns the contents on which the answer of `contents` will depend once these batches are written. */
   candidates(query: ContentsQuery, unwritten: readonly IndexedBatch[]): Selection {
-    return this.#atOneMoment(() => this.#candidates.select(query, unwritten));
+    return this.atOneMoment(() => this.#candidates.select(query, unwritten));
   }
 
   /** Returns those of these contents that exist. */
   contentsOf(sha1s: readonly string[]): Pick<ContentsPage, 'contents' | 'appliedIndex'> {
-    return this.#atOneMoment(() => {
+    return this.atOneMoment(() => {
       const contents = sha1s.map((sha1) => this.#content.get(sha1) as unknown as Content | undefined);
       return { contents: contents.filter((content) => content !== undefined), appliedIndex: this.#appliedIndex() };
     });
@@ -92,7 +92,7 @@ export class ContentsReader {
 
   /** Returns undefined if the content was never announced, was forgotten since, or is denied. */
   content(sha1: string, query: PeersQuery): ContentDetail | undefined {
-    return this.#atOneMoment(() => {
+    return this.atOneMoment(() => {
       const content = this.#content.get(sha1) as unknown as Content | undefined;
       if (!content) return undefined;
       const peers = this.#peers.all(sha1, query.after ?? '-1', query.limit + 1) as unknown as PeerRow[];
@@ -112,11 +112,11 @@ export class ContentsReader {
   }
 
   rows(table: TableName, query: RowsQuery): RowsPage {
-    return this.#atOneMoment(() => readRows(this.#db, table, query));
+    return this.atOneMoment(() => readRows(this.#db, table, query));
   }
 
   admission({ list, sha1, after = '', limit }: AdmissionQuery): AdmissionPage {
-    return this.#atOneMoment(() => {
+    return this.atOneMoment(() => {
       const range = [sha1 ?? after, sha1 ?? LAST_SHA1, after];
       const rows = this.#listed.all(ADMISSION_NAMES.indexOf(list), ...range, limit + 1) as unknown as ListedRow[];
       const { page, next } = cut(rows, limit, (row) => row.sha1);
@@ -139,7 +139,8 @@ export class ContentsReader {
     return readMeta(this.#db).appliedIndex;
   }
 
-  #atOneMoment<Answer>(read: () => Answer): Answer {
+  /** Reads in one transaction. @throws {StorageError} if the file is damaged */
+  atOneMoment<Answer>(read: () => Answer): Answer {
     try {
       this.#db.exec('BEGIN');
       return read();

@@ -1,12 +1,20 @@
 import type { CreditWindow, Grouping } from '../../../cluster/engine/log-messages.ts';
 import { DEFAULTS, type StoringSettings } from '../../base/configuration.ts';
-import { batchTime } from '../../base/log/operations.ts';
+import { BATCH_HEADER_BYTES, batchTime, OP_CATALOGUE } from '../../base/log/operations.ts';
 import { Backlog } from './backlog.ts';
 import { Checkpoints } from './checkpoints.ts';
 import type { TrackerDatabase } from './database.ts';
 import type { TablesProgress } from './database-messages.ts';
 import { LOCK_RETRY_MS, type LockWatch } from './lock-watch.ts';
-import { backlogLimit, FEED_BACKLOG_BYTES, isCheapToWrite, lagLimit, quietMs, waitMs } from './pace.ts';
+import {
+  backlogLimit,
+  FEED_BACKLOG_BYTES,
+  isCheapToWrite,
+  lagLimit,
+  quietMs,
+  SHORTEST_WAIT_MS,
+  waitMs,
+} from './pace.ts';
 import { requireSpace } from './require-space.ts';
 import type { IndexedBatch } from './visit-operations.ts';
 
@@ -72,6 +80,8 @@ export class DatabaseFollower {
   #deliveries = 0;
   /** Whether somebody has asked the tables since the last transaction began. */
   #isRead = false;
+  /** The last entry that begins with a change of the catalogue. */
+  #catalogueIndex = 0n;
   #inGroups: Grouping = 'never';
   #stopped = false;
 
@@ -116,6 +126,7 @@ export class DatabaseFollower {
   apply(index: bigint, batch: Uint8Array): void {
     this.#guard(() => {
       if (this.#backlog.isEmpty && !this.#snapshot) this.#progress.behindSinceMs = batchTime(batch);
+      if (batch[BATCH_HEADER_BYTES] === OP_CATALOGUE) this.#catalogueIndex = index;
       this.#backlog.add(index, batch);
     });
   }
@@ -266,6 +277,8 @@ export class DatabaseFollower {
   #dueAt(): number {
     if (this.#firstAt === undefined || this.#progress.isLocked || this.#isFull || this.#flushes.length > 0) return 0;
     if (this.#db.hasFeeds && this.#backlog.loggedBytes >= FEED_BACKLOG_BYTES) return 0;
+    // Visitors are about to ask for it, and torrent files should not wait in memory.
+    if (this.#catalogueIndex > this.#db.appliedIndex) return this.#firstAt + SHORTEST_WAIT_MS;
     const wait = Math.min(waitMs(this.#db.bytes, this.#backlog.loggedBytes, this.#isRead), this.#storing.tablesWaitMs);
     const distanceMs = (this.#lastAt - this.#firstAt) / Math.max(1, this.#deliveries);
     return Math.min(this.#firstAt + wait, this.#lastAt + quietMs(distanceMs));

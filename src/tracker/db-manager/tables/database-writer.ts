@@ -10,9 +10,11 @@ import {
   batchTime,
   draftPartAt,
   FLAG_COMPLETED,
+  FLAG_FINISHED,
   FLAG_IPV6,
   isOnPeer,
   networkAt,
+  OP_CATALOGUE,
   OP_CONTENT,
   OP_DOWNLOADS,
   OP_DRAFT,
@@ -31,6 +33,7 @@ import {
   takeoversAt,
   viewOf,
 } from '../../base/log/operations.ts';
+import { CatalogueWriter } from '../catalogue/catalogue-writer.ts';
 import { PrivateWriter } from '../users/private-writer.ts';
 import { AdmissionWriter } from './admission-tables.ts';
 import { idHead, idTail, ipv4PeerId, ipv6PeerId, type PeerId } from './peer-id.ts';
@@ -44,7 +47,8 @@ import { prepareWriting, type WriterStatements } from './writer-statements.ts';
  *
  * Rows of many batches are written in the order of the b-trees instead of the order of the log. So each page is written once
  * instead of once for each row, which is several times as fast. The result is the same: operations on one peer of one content
- * stay in the order of the log, and so do all operations on a content that is forgotten or imported in between. All others commute.
+ * stay in the order of the log, and so do all operations on a content that is forgotten or imported in between. All others commute,
+ * except those of the catalogue, which end a round.
  *
  * The caller opens the transaction.
  *
@@ -56,6 +60,7 @@ export class DatabaseWriter {
   readonly #dates: SharingDates;
   readonly #admission: AdmissionWriter;
   readonly #private: PrivateWriter;
+  readonly #catalogue: CatalogueWriter;
   readonly #maxOperations: number;
   /** The operations of a round by sequence number: batch, offset in it, and number of rows added to CONTENTS (-1, 0 or 1). */
   #batchOf = new Uint32Array();
@@ -83,6 +88,7 @@ export class DatabaseWriter {
     this.#dates = new SharingDates(db);
     this.#admission = new AdmissionWriter(db);
     this.#private = new PrivateWriter(db);
+    this.#catalogue = new CatalogueWriter(db);
   }
 
   /**
@@ -101,6 +107,7 @@ export class DatabaseWriter {
     this.#count = 0;
     this.#sortable = 0;
     this.#batches = batches;
+    this.#catalogue.begin();
     const bytes = batches.reduce((sum, batch) => sum + batch.length, 0);
     this.#allocate(Math.min(Math.ceil(bytes / SHORTEST_OPERATION_BYTES), this.#maxOperations));
     this.#views = batches.map(viewOf);
@@ -113,6 +120,7 @@ export class DatabaseWriter {
       const batch = batches[number];
       for (let at = BATCH_HEADER_BYTES; at < batch.length;) {
         const length = operationLength(batch, at);
+        if (batch[at] === OP_CATALOGUE) yield* this.#finishRound();
         if (batch[at] === OP_DRAFT) yield* this.#admission.addPart(draftPartAt(batch, at));
         else this.#add(batch, number, at);
         if (this.#count === this.#maxOperations) yield* this.#finishRound();
@@ -204,7 +212,7 @@ export class DatabaseWriter {
         break;
       case OP_FORGET:
         this.#leaveSwarm();
-        this.#statements.forget.run(this.#swarm.sha1, this.#swarm.sha1);
+        this.#statements.forget.run(this.#swarm.sha1);
         this.#dates.forget(this.#swarm.sha1);
         break;
       case OP_DOWNLOADS:
@@ -226,6 +234,7 @@ export class DatabaseWriter {
     const flags = batch[at + PEER_FLAGS];
     const id = this.#peerId(sequence);
     const fieldAt = at + PEER_ADDRESS + (flags & FLAG_IPV6 ? ADDRESS_BYTES_6 : ADDRESS_BYTES_4);
+    if (flags & FLAG_FINISHED && complete.run(seen, swarm.sha1, id).changes === 1n) swarm.completed++;
     switch (batch[at]) {
       case OP_STOP:
         return remove.run(swarm.sha1, id).changes === 0n ? 0 : -1;
@@ -260,7 +269,10 @@ export class DatabaseWriter {
 
   #leaveSwarm(): void {
     const swarm = this.#swarm;
-    if (swarm.completed > 0) this.#statements.completed.run(swarm.completed, swarm.sha1);
+    if (swarm.completed > 0) {
+      this.#statements.completed.run(swarm.completed, swarm.sha1);
+      this.#catalogue.count(swarm.sha1, swarm.completed);
+    }
     swarm.completed = 0;
     swarm.isOpen = false;
   }
@@ -304,9 +316,12 @@ export class DatabaseWriter {
     addPeer.run(id, host, (batch[portAt] << 8) | batch[portAt + 1], rows);
   }
 
-  /** Applies an operation that belongs to no swarm immediately, since it commutes with all operations on swarms. */
+  /** Applies an operation that belongs to no swarm immediately. */
   #applySetting(batch: Uint8Array, at: number): void {
     switch (batch[at]) {
+      case OP_CATALOGUE:
+        this.#catalogue.apply(batch, at);
+        break;
       case OP_NETWORK:
         this.#admission.setNetwork(networkAt(batch, at));
         break;

@@ -12,6 +12,7 @@ import {
 import { walBytes } from '../../../runtime/files/wal-file.ts';
 import { NEWEST_LEVEL } from '../../base/feature-levels.ts';
 import { BatchError, OP_CONTENT } from '../../base/log/operations.ts';
+import { readFileBytes } from '../catalogue/catalogue-tables.ts';
 import { prepareWithBigInts, type Statement } from '../sql/statement.ts';
 import { hasPrivateTables } from '../users/private-tables.ts';
 import { createNameIndex } from './contents-by-name.ts';
@@ -103,7 +104,7 @@ export class TrackerDatabase {
     return this.#durableIndex;
   }
 
-  /** The size of the tables, including new pages in the WAL. */
+  /** The size of the tables, including new pages in the WAL. Torrent files do not count, because no announce rewrites them. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -212,7 +213,7 @@ export class TrackerDatabase {
   }
 
   #measure(): void {
-    this.#bytes = Number(this.#size.get()!.bytes);
+    this.#bytes = Number(this.#size.get()!.bytes) - readFileBytes(this.#db);
     this.#hasFeeds ||= hasPrivateTables(this.#db);
   }
 

@@ -5,11 +5,13 @@ import { storageError } from '../../../runtime/files/sqlite-file.ts';
 import {
   ADMISSION_ALLOW,
   ADMISSION_DENY,
+  ADMISSION_PUBLISHED,
   BATCH_HEADER_BYTES,
   draftPartAt,
   OP_ADMISSION_ADD,
   OP_ADMISSION_MODE,
   OP_ADMISSION_REMOVE,
+  OP_CATALOGUE,
   OP_DRAFT,
   operationLength,
 } from '../../base/log/operations.ts';
@@ -68,7 +70,7 @@ function copyRows(db: DatabaseSync, path: string, sha1s: ReadonlySet<string>): b
   if (copy('CONTENTS', `LIMIT ${MAX_PREVIEW_ROWS + 1}`) > MAX_PREVIEW_ROWS) return false;
   copy('SWARM');
   // Without the lists, SQLite could not use the key.
-  copy('ADMISSION', `AND list IN (${ADMISSION_ALLOW}, ${ADMISSION_DENY})`);
+  copy('ADMISSION', `AND list IN (${ADMISSION_ALLOW}, ${ADMISSION_DENY}, ${ADMISSION_PUBLISHED})`);
   copy('SHARED');
   db.exec(`INSERT INTO main.PEER_INFO SELECT * FROM stored.PEER_INFO WHERE id IN (SELECT peer_id FROM main.CONTENTS);
     REPLACE INTO main.META SELECT * FROM stored.META;
@@ -89,7 +91,8 @@ function operationsOn(sha1s: ReadonlySet<string>, unwritten: readonly IndexedBat
   const parts = new Map<Uint8Array, Uint8Array[]>();
   let count = 0;
   visitOperations(unwritten, (batch, at) => {
-    if (batch[at] === OP_DRAFT && draftPartAt(batch, at).isLast) count = Number.POSITIVE_INFINITY;
+    const needsAllTables = batch[at] === OP_CATALOGUE || (batch[at] === OP_DRAFT && draftPartAt(batch, at).isLast);
+    if (needsAllTables) count = Number.POSITIVE_INFINITY;
     if (count > MAX_PREVIEW_ROWS || !affects(batch, at)) return;
     count++;
     if (!parts.has(batch)) parts.set(batch, [batch.subarray(0, BATCH_HEADER_BYTES)]);

@@ -3,7 +3,7 @@ import { MACHINES_SWARM } from '../../../bittorrent/machines-swarm.ts';
 import { VERSION_SWARM_END } from '../../../bittorrent/version-swarm.ts';
 import { openSqliteReader } from '../../../runtime/files/sqlite-file.ts';
 import { type ContentNumber, contentNumbers } from '../../base/content.ts';
-import { ADMISSION_ALLOW, ADMISSION_DENY } from '../../base/log/operations.ts';
+import { ADMISSION_ALLOW, ADMISSION_DENY, ADMISSION_PUBLISHED } from '../../base/log/operations.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { readMeta } from './table-loader.ts';
 
@@ -23,13 +23,16 @@ function isAdmitted(sha1: string): string {
   const isListed = (list: number) =>
     `EXISTS (SELECT 1 FROM ADMISSION WHERE list = ${list} AND ADMISSION.sha1 = ${sha1})`;
   return `CASE (SELECT admission_mode FROM META)
-    WHEN ${ADMISSION_ALLOW} THEN ${isListed(ADMISSION_ALLOW)} AND NOT ${isListed(ADMISSION_DENY)}
+    WHEN ${ADMISSION_ALLOW} THEN (${isListed(ADMISSION_ALLOW)} OR ${isListed(ADMISSION_PUBLISHED)})
+      AND NOT ${isListed(ADMISSION_DENY)}
     WHEN ${ADMISSION_DENY} THEN NOT ${isListed(ADMISSION_DENY)}
     ELSE 1 END`;
 }
 
-/** The contents on the allow-list. CROSS JOIN makes SQLite look up these in SWARM, instead of all of SWARM in the list. */
-const ALLOWED = `(SELECT sha1 FROM ADMISSION WHERE list = ${ADMISSION_ALLOW}) CROSS JOIN SWARM USING (sha1)`;
+/** The contents on a list. CROSS JOIN makes SQLite look up these in SWARM, instead of all of SWARM in the list. */
+function listed(list: number): string {
+  return `(SELECT sha1 FROM ADMISSION WHERE list = ${list}) CROSS JOIN SWARM USING (sha1)`;
+}
 
 /**
  * Selects each `Content` whose sha1 meets the condition, in the order of the sha1. Leaves out those that the admission lists do not
@@ -68,11 +71,17 @@ export function preparePages(db: DatabaseSync, asArrays = false): ReadPage {
     page.setReturnArrays(asArrays);
     return page;
   };
-  const [all, allowed, named] = [prepare('SWARM'), prepare(ALLOWED), prepare('SWARM', 'AND SWARM.name = ?')];
+  const all = prepare('SWARM');
+  const named = prepare('SWARM', 'AND SWARM.name = ?');
+  const allowed = [ADMISSION_ALLOW, ADMISSION_PUBLISHED].map((list) => prepare(listed(list)));
+  const sha1Of = (row: object): string => Reflect.get(row, asArrays ? 0 : 'sha1');
   return (after, limit, name) => {
     known.clear();
     if (name !== undefined) return named.all(after, name, limit);
-    return (readMeta(db).admissionMode === ADMISSION_ALLOW ? allowed : all).all(after, limit);
+    if (readMeta(db).admissionMode !== ADMISSION_ALLOW) return all.all(after, limit);
+    const rows = new Map(allowed.flatMap((each) => each.all(after, limit)).map((row) => [sha1Of(row), row]));
+    const first = [...rows.keys()].sort().slice(0, limit);
+    return first.map((sha1) => rows.get(sha1));
   };
 }
 

@@ -33,6 +33,8 @@ export interface TablesSink {
   takeovers(times: readonly number[]): void;
   /** Reads the tables of a private tracker itself, with pauses. */
   users?(db: DatabaseSync): Iterable<void>;
+  /** The same for those of the catalogue. */
+  catalogue?(db: DatabaseSync): Iterable<void>;
   admission(list: number, infoHash: Uint8Array): void;
   draft?(part: DraftPart): void;
   blockedNetwork?(network: string): void;
@@ -75,6 +77,7 @@ export function* loadTablesInPages(path: string, sink: TablesSink): Generator<vo
     sink.meta(readMeta(db));
     sink.takeovers(readTakeovers(db));
     yield* sink.users?.(db) ?? [];
+    yield* sink.catalogue?.(db) ?? [];
     yield* loadList(db, ADMISSION_ALLOW, sink);
     yield* loadList(db, ADMISSION_DENY, sink);
     for (const part of readDraft(db)) sink.draft?.(part);

@@ -10,6 +10,7 @@ import {
   storageError,
   upgradeSqliteFile,
 } from '../../../runtime/files/sqlite-file.ts';
+import { prepareCatalogueTablesLike } from '../catalogue/catalogue-tables.ts';
 import { prepareLevel6TablesLike } from '../migrations/level-6-tables.ts';
 import { MIGRATIONS } from '../migrations/versions.ts';
 import { prepareTablesLike } from '../users/private-tables.ts';
@@ -112,6 +113,7 @@ function takeOver(db: DatabaseSync): void {
     db.exec('BEGIN IMMEDIATE');
     prepareTablesLike(db, 'snapshot');
     prepareLevel6TablesLike(db, 'snapshot');
+    prepareCatalogueTablesLike(db, 'snapshot');
     db.exec('DROP TABLE IF EXISTS main.TAKEOVER');
     for (const { name } of db.prepare(`SELECT name FROM main.sqlite_schema WHERE type = 'table'`).all()) {
       db.exec(`DELETE FROM main."${name}"`);

@@ -1,4 +1,5 @@
 import type { DatabaseSync } from 'node:sqlite';
+import { ADMISSION_PUBLISHED } from '../../base/log/operations.ts';
 import { prepareWithBigInts } from '../sql/statement.ts';
 
 export type WriterStatements = ReturnType<typeof prepareWriting>;
@@ -27,7 +28,10 @@ export function prepareWriting(db: DatabaseSync) {
       `INSERT INTO SWARM (sha1, name, size, completed) VALUES (?, CAST(? AS TEXT), ?, 0)
        ON CONFLICT (sha1) DO UPDATE SET name = excluded.name, size = excluded.size WHERE name IS NULL`,
     ),
-    forget: sql('DELETE FROM SWARM WHERE sha1 = ? AND NOT EXISTS (SELECT 1 FROM CONTENTS WHERE sha1 = ?)'),
+    forget: sql(
+      `DELETE FROM SWARM WHERE sha1 = ?1 AND NOT EXISTS (SELECT 1 FROM CONTENTS WHERE sha1 = ?1)
+       AND NOT EXISTS (SELECT 1 FROM ADMISSION WHERE list = ${ADMISSION_PUBLISHED} AND sha1 = ?1)`,
+    ),
     addPeer: sql(
       `INSERT INTO PEER_INFO (id, host, port, contents) VALUES (?, ?, ?, ?)
        ON CONFLICT (id) DO UPDATE SET contents = contents + excluded.contents`,

@@ -9,7 +9,6 @@ import {
   ANNOUNCE_PORT,
   ANNOUNCE_REPLY_HEADER_BYTES,
   classifyRequest,
-  EVENT_COMPLETED,
   EVENT_NONE,
   EVENT_STOPPED,
   PEER_ID_BYTES,
@@ -147,9 +146,8 @@ export class UdpReplies {
     const at = slot * received.stride;
     const length = received.lengths[slot];
     this.readAnnounce(received, slot);
-    if (announce.event === EVENT_COMPLETED) {
-      const peerIdAt = at + ANNOUNCE_PEER_ID;
-      announce.peerId.set(received.bytes.subarray(peerIdAt, peerIdAt + PEER_ID_BYTES));
+    if (announce.left === 0) {
+      for (let i = 0; i < PEER_ID_BYTES; i++) announce.peerId[i] = received.bytes[at + ANNOUNCE_PEER_ID + i];
     }
     announce.name = undefined;
     announce.publication = undefined;

@@ -10,6 +10,7 @@ import { upgradeSnapshot } from '../../db-manager/tables/tables-snapshot.ts';
 import type { AppliedIndex } from '../../state/applied-index.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { RecentHashes } from '../inspection/recent-hashes.ts';
+import { CatalogueWatch } from './catalogue-watch.ts';
 import type { ServeNotice } from './serve-messages.ts';
 
 export interface ReplicaParts {
@@ -22,6 +23,7 @@ export interface ReplicaParts {
 /** Applies the log to the state in memory. It tells the log how far the state is, and that this thread does not hang. */
 export class Replica implements Subscriber {
   readonly hashes: RecentHashes;
+  readonly catalogue: CatalogueWatch;
   /** Returns false if a further serve thread hangs. It is set only while clients are served, and there is no beat without it. */
   areReadersRunning: (() => boolean) | undefined;
   readonly #parts: ReplicaParts;
@@ -36,6 +38,9 @@ export class Replica implements Subscriber {
     this.#parts = parts;
     this.#onDelivered = onDelivered;
     this.hashes = new RecentHashes(parts.applied.value, parts.state.stateHash);
+    this.catalogue = new CatalogueWatch(parts.state, (catalogue) =>
+      notify<ServeNotice>({ type: 'catalogue', catalogue }),
+    );
     this.#publishNetworks();
     parts.state.draft.onProgress = () => this.#beat();
   }
@@ -44,6 +49,7 @@ export class Replica implements Subscriber {
     const { state, lag } = this.#parts;
     state.apply(index, batch);
     this.hashes.add(index, state.stateHash);
+    this.catalogue.update();
     lag.add(index, batch);
     freeBuffer(batch);
   }
@@ -56,6 +62,7 @@ export class Replica implements Subscriber {
     state.reset();
     loadState(path, state);
     this.hashes.restart(index, state.stateHash);
+    this.catalogue.update();
   }
 
   delivered(index: bigint): void {
@@ -71,6 +78,7 @@ export class Replica implements Subscriber {
   turn(): void {
     this.#beat();
     this.#isRestored = false;
+    this.catalogue.turn();
   }
 
   publish(): void {

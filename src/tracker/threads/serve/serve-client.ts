@@ -10,6 +10,7 @@ import type { ThrownError } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { ImportPlan, ImportResult } from '../../base/admission.ts';
 import type { Calendar } from '../../base/calendar.ts';
+import type { CatalogueState, PublishOutcome, StoredTorrent } from '../../base/catalogue.ts';
 import {
   type HandedConnection,
   MAX_EARLY_CONNECTIONS,
@@ -24,7 +25,7 @@ import {
   STATUS_DONE,
 } from '../../base/messages/forward-messages.ts';
 import type { PackedHashes } from '../../base/packed-hashes.ts';
-import { uploadList } from '../../forwarding/list-uploads.ts';
+import { upload } from '../../forwarding/uploads.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
 import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 
@@ -41,6 +42,9 @@ export class ServeClient {
   /** The last reported state hash, and the log index it belongs to. */
   state: { readonly index: bigint; readonly hash: string } = { index: 0n, hash: '' };
   calendar: Calendar | undefined;
+  catalogue: CatalogueState = { index: 0n, published: 0, announceUrls: [], unseeded: { count: 0, sha1s: [] } };
+  /** Called after each change of `catalogue`. */
+  onCatalogue: () => void = () => {};
   port = 0;
   /** For the calls that need nothing of this class. */
   readonly thread: ThreadCalls<ServeCalls, ServeNotice>;
@@ -113,10 +117,20 @@ export class ServeClient {
 
   /** @throws {ServeError} as `ask` */
   async importList(plan: ImportPlan, hashes: PackedHashes): Promise<ImportResult> {
-    const send = async (part: AdminRequest) => bodyOf<{ result?: ImportResult }>(await this.#ask(part)).result;
-    const result = await uploadList(plan, hashes, send);
+    const result = await upload(plan, hashes, (part) => this.#resultOf<ImportResult>({ type: 'import-list', ...part }));
     if (plan.setsMode) this.thread.tell('listIsStored');
     return result;
+  }
+
+  /** @throws {ServeError} as `ask` */
+  async publish(torrent: StoredTorrent, file: Uint8Array): Promise<PublishOutcome> {
+    type Result = { outcome: PublishOutcome };
+    const { outcome } = await upload(torrent, file, (part) => this.#resultOf<Result>({ type: 'publish', ...part }));
+    return outcome;
+  }
+
+  async #resultOf<Result>(request: AdminRequest): Promise<Result | undefined> {
+    return bodyOf<{ result?: Result }>(await this.#ask(request)).result;
   }
 
   async #ask(request: AdminRequest): Promise<Outcome> {
@@ -159,11 +173,17 @@ export class ServeClient {
   #receive(notice: ServeNotice): void {
     if (notice.type === 'state') this.state = notice;
     else if (notice.type === 'calendar') this.calendar = notice.calendar;
+    else if (notice.type === 'catalogue') this.#takeCatalogue(notice.catalogue);
     else if (notice.type === 'blocked-networks') this.#block(notice.networks);
     else if (notice.type === 'loaded') this.#loaded.resolve();
     else if (notice.type === 'is-waiting') void this.#confirm(notice.client);
     else if (notice.type === 'secure-connection') void this.#handOverSecure(notice.connection);
     else this.#handOver(notice.connection);
+  }
+
+  #takeCatalogue(catalogue: CatalogueState): void {
+    this.catalogue = catalogue;
+    this.onCatalogue();
   }
 
   #block(networks: readonly string[]): void {

@@ -3,6 +3,7 @@ import type { Certificate } from '../../../net/tls/certificate.ts';
 import type { OpenFailure } from '../../../net/udp/socket-set.ts';
 import type { AdmissionChange, AdmissionSummary, Impact, NetworkPeers } from '../../base/admission.ts';
 import type { Calendar } from '../../base/calendar.ts';
+import type { CatalogueState, SwarmCounts } from '../../base/catalogue.ts';
 import type { Configuration, SourceLimits } from '../../base/configuration.ts';
 import type { HandedConnection, SecureConnection } from '../../base/connections.ts';
 import type { Counters } from '../../base/counters.ts';
@@ -48,6 +49,9 @@ export interface ServeCalls {
   admissionSummary(): AdmissionSummary;
   impactOf(change: AdmissionChange): Impact;
   busiestNetworks(): NetworkPeers[];
+  swarmCounts(sha1s: readonly string[]): SwarmCounts[];
+  /** Answered with the reason if the passkey is not valid now. */
+  judgePasskey(passkey: string): string | undefined;
   useCertificate(certificate: Certificate): void;
   activity(): MemberActivity[];
   /** When the peers with these compact addresses were last seen, in seconds of cluster time; 0 for an unknown one. */
@@ -72,6 +76,7 @@ export type ServeNotice =
   /** Asks whether a `RemoteConnection` is still connected. */
   | { readonly type: 'is-waiting'; readonly client: number }
   | { readonly type: 'calendar'; readonly calendar: Calendar }
+  | { readonly type: 'catalogue'; readonly catalogue: CatalogueState }
   /** Sent after each change of them. */
   | { readonly type: 'blocked-networks'; readonly networks: readonly string[] }
   /** Sent from time to time after a change. */

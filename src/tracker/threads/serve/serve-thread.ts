@@ -12,6 +12,7 @@ import { busiestNetworks, impactOf } from '../../answering/admission/peer-scans.
 import { EXPIRY_TURN_MS, Expiry } from '../../answering/expiry.ts';
 import { Lifetimes } from '../../answering/lifetimes.ts';
 import { MasterDuties } from '../../answering/master-duties.ts';
+import { judgePasskey } from '../../answering/users/judge-passkey.ts';
 import {
   COUNTER,
   GAUGE_AWAITS_LIST,
@@ -179,6 +180,11 @@ function serve(parts: Running): void {
       admissionSummary: () => parts.state.admissionSummary,
       impactOf: (change) => inSlices(impactOf(parts.state, change)),
       busiestNetworks: () => inSlices(busiestNetworks(parts.state.table)),
+      swarmCounts: (sha1s) => replica.catalogue.countsOf(sha1s),
+      judgePasskey(passkey) {
+        const user = judgePasskey(parts.state.users, passkey);
+        return typeof user === 'string' ? user : undefined;
+      },
       activity: () => parts.survey.ask(),
       lastSeen: (infoHash, addresses) => parts.lastSeen.ask(infoHash, addresses),
       agreement: () => compareWithMembers(log, parts.applied, replica.hashes),

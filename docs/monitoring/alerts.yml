@@ -164,6 +164,14 @@ groups:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its file descriptor limit"
           description: Raise the limit (`ulimit -n`, or LimitNOFILE in a systemd unit).
 
+      - alert: SwarmkeeperUnseededTorrents
+        expr: min by (job) (swarmkeeper_unseeded_torrents) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Published torrents without a seeder: {{ $value }}"
+          description: Nobody can download them. `swarmkeeper status` names them. Seed them again, or retire them.
+
       - alert: SwarmkeeperDifferentReleases
         expr: count by (job) (count by (job, version) (swarmkeeper_build_info)) > 1
         for: 1d

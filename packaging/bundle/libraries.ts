@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 
 const LIBRARY_FOLDER = /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/;
 
@@ -15,8 +15,14 @@ export interface Library {
 
 /** Returns the libraries to which these modules belong. */
 export function librariesOf(modules: readonly string[]): Library[] {
-  const folders = new Set(modules.flatMap((path) => LIBRARY_FOLDER.exec(path)?.[0] ?? []));
+  const folders = new Set(modules.flatMap((path) => folderOf(path) ?? []));
   return [...folders].map(libraryIn);
+}
+
+/** Code that a library has built into its own files has no package.json, and counts as a part of that library. */
+function folderOf(path: string): string | undefined {
+  const folder = LIBRARY_FOLDER.exec(path)?.[0];
+  return folder === undefined || existsSync(join(folder, 'package.json')) ? folder : folderOf(dirname(folder));
 }
 
 /** @throws Error if the package names no licence */

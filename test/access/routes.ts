@@ -46,6 +46,11 @@ export const ROUTES: readonly Route[] = [
   route('GET /api/v1/cluster/agreement', 'viewer'),
   route('GET /api/v1/events', 'viewer'),
   route('GET /api/v1/settings', 'viewer'),
+  route('GET /api/v1/torrents', 'viewer'),
+  route('GET /api/v1/torrents/{sha1}', 'viewer', { status: 404 }),
+  route('GET /api/v1/downloads', 'viewer'),
+  route('GET /api/v1/downloads.csv', 'viewer'),
+  route('GET /api/v1/announce-urls', 'viewer'),
   route('GET /api/v1/contents', 'viewer'),
   route('GET /api/v1/contents/{sha1}', 'viewer'),
 
@@ -64,6 +69,10 @@ export const ROUTES: readonly Route[] = [
   route('GET /api/v1/contents/{sha1}/clients', 'administrator'),
   route('GET /api/v1/clients', 'administrator'),
   route('GET /api/v1/totals', 'administrator'),
+  route('POST /api/v1/torrents', 'administrator', { status: 415, body: {} }),
+  route('POST /api/v1/torrents/wait', 'administrator'),
+  route('DELETE /api/v1/torrents/{sha1}', 'administrator', { status: 404 }),
+  route('PUT /api/v1/announce-urls', 'administrator', { body: { urls: [] } }),
   route('POST /api/v1/cluster/step-down', 'administrator', { status: 409 }),
   route('DELETE /api/v1/cluster/members/{id}', 'administrator', {
     path: `/api/v1/cluster/members/${NO_MEMBER}`,

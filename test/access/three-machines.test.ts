@@ -57,6 +57,7 @@ test('a closed cluster on three machines', { skip }, async (t) => {
       const leaks: string[] = [];
       page.on('request', (request) => request.url().includes(token) && leaks.push(request.url()));
       const stranger = page.getByRole('heading', { name: 'This is a BitTorrent tracker' });
+      await page.getByRole('link', { name: 'Operator' }).click();
       await stranger.waitFor();
       await assertAccessible(page);
       await page.getByLabel('Token').fill(token);

@@ -56,7 +56,7 @@ describe('the overview', { skip: browserMissing }, () => {
       );
       assert.deepEqual(listed.toSorted(), expected.toSorted());
       const command = await urls.locator('.command code').textContent();
-      assert.ok(command?.startsWith('mktorrent ') && listed.every((url) => command.includes(url)), command);
+      assert.match(command ?? '', /swarmkeeper publish FILE$/);
     });
   });
 

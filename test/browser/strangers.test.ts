@@ -43,6 +43,9 @@ test('the pages for people without a token', { skip: browserMissing }, async (t)
   await t.test('tell a stranger what this is, and let the holder of a token sign in', async () => {
     await using instance = await startSwarmkeeper({ args: [...TRUST, '--viewer-token-file', tokenFile] });
     await browser.visit(instance.url, { ...FROM_ELSEWHERE, serversMayGo: true, unavailable: true }, async (page) => {
+      await page.getByText('Nothing is published yet.').waitFor();
+      await assertAccessible(page);
+      await page.getByRole('link', { name: 'Operator' }).click();
       await page.getByRole('heading', { name: 'This is a BitTorrent tracker' }).waitFor();
       await assertAccessible(page);
       // A busy instance may fail to say that a token is necessary.

@@ -172,3 +172,19 @@ tests:
             exp_annotations:
               summary: Many TLS handshakes fail at a
               description: Clients may be refusing its certificate. See docs/operating/https.md.
+
+  - name: torrents without a seeder are named, but not while a new release waits for its first one
+    interval: 1m
+    input_series:
+      - { series: 'swarmkeeper_unseeded_torrents{job="tracker", instance="a"}', values: "1x5 0x5 2x30" }
+      - { series: 'swarmkeeper_unseeded_torrents{job="tracker", instance="b"}', values: "1x5 0x5 2x30" }
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: SwarmkeeperUnseededTorrents
+      - eval_time: 30m
+        alertname: SwarmkeeperUnseededTorrents
+        exp_alerts:
+          - exp_labels: { severity: warning, job: tracker }
+            exp_annotations:
+              summary: "Published torrents without a seeder: 2"
+              description: Nobody can download them. `swarmkeeper status` names them. Seed them again, or retire them.

@@ -81,7 +81,9 @@ export class CatalogueClient {
 
   /** Makes later answers include all downloads so far. Otherwise large tables may lack those of some minutes. */
   async updateCounts(): Promise<void> {
-    await this.#parts.database.catchUp(this.#parts.status().commitIndex);
+    const { database, status } = this.#parts;
+    const { commitIndex } = status();
+    if (database.appliedIndex < commitIndex) await database.catchUp(commitIndex);
   }
 
   async list(query: CatalogueQuery): Promise<{ entries: CountedEntry[]; total: number }> {

@@ -41,6 +41,7 @@ export async function getJsonWith<T>(path: string, otherToken: string): Promise<
 
 /**
  * Sends a request that changes something. Returns the reply, or undefined if it is empty.
+ * @param body is sent as JSON, unless it is a Blob
  * @throws {ApiFailure}
  */
 export async function send<T = undefined>(
@@ -75,7 +76,8 @@ interface RequestOptions {
 async function request(method: string, path: string, options: RequestOptions): Promise<unknown> {
   const { body, aborted, timeoutMs = TIMEOUT_MS, otherToken } = options;
   const headers = authorization(otherToken);
-  if (body !== undefined) headers['content-type'] = 'application/json';
+  const isFile = body instanceof Blob;
+  if (body !== undefined) headers['content-type'] = isFile ? body.type : 'application/json';
   const timeout = AbortSignal.timeout(timeoutMs);
   let reply: Response;
   try {
@@ -86,7 +88,7 @@ async function request(method: string, path: string, options: RequestOptions): P
       credentials: 'same-origin',
       cache: 'no-store',
       signal: aborted === undefined ? timeout : AbortSignal.any([aborted, timeout]),
-      ...(body !== undefined && { body: JSON.stringify(body) }),
+      ...(body !== undefined && { body: isFile ? body : JSON.stringify(body) }),
     });
   } catch (error) {
     if (aborted?.aborted) throw error;

@@ -14,11 +14,12 @@ import { formatCompact } from '../formatting/numbers.ts';
 import { cluster, connection, isKnown, samples } from '../live/cluster-live.ts';
 import { addressOf } from '../live/member-address.ts';
 import { useSignInAgain } from '../live/sign-in-again.ts';
-import { path } from '../routing/router.ts';
+import { navigate, path } from '../routing/router.ts';
 import { ContentPage } from './contents/content-page.tsx';
 import { ContentsPage } from './contents/contents-page.tsx';
 import { HealthBanners } from './overview/health-banners.tsx';
 import { OverviewPage } from './overview/overview-page.tsx';
+import { PublishedPage } from './published/published-page.tsx';
 import { SettingsPage } from './settings/settings-page.tsx';
 import { signOut } from './sign-in/sign-in.ts';
 import { StrangerPage } from './sign-in/stranger-page.tsx';
@@ -41,6 +42,7 @@ const contentsCount = computed(() => {
 const NAV: readonly NavItem[] = [
   { href: '/', label: 'Overview', icon: 'overview' },
   { href: '/contents', label: 'Contents', icon: 'contents', count: contentsCount },
+  { href: '/published', label: 'Published', icon: 'share' },
   { href: '/tables', label: 'Tables', icon: 'table' },
   { href: '/users', label: 'Users', icon: 'peers' },
   { href: '/settings', label: 'Settings', icon: 'settings' },
@@ -85,6 +87,8 @@ function CurrentPage() {
   if (rest.length === 0) {
     if (first === '') return <OverviewPage />;
     if (first === 'settings' && second === undefined) return <SettingsPage />;
+    if (first === 'published' && second === undefined) return <PublishedPage />;
+    if (first === 'sign-in' && second === undefined) return <SignedIn />;
     if (first === 'tables' && second === undefined) return <TablesPage />;
     if (first === 'users') return second === undefined ? <UsersPage /> : <UserPage key={second} id={second} />;
     if (first === 'contents')
@@ -95,6 +99,11 @@ function CurrentPage() {
       <EmptyState icon="search" title="There is no page at this address" action={<a href="/">Go to the overview</a>} />
     </Page>
   );
+}
+
+function SignedIn() {
+  useLayoutEffect(() => navigate('/', { replace: true }), []);
+  return null;
 }
 
 function Waiting() {

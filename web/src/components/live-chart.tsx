@@ -27,6 +27,8 @@ export interface LiveChartProps {
   readonly binary?: boolean;
   /** For counts: puts the axis marks at whole numbers. */
   readonly whole?: boolean;
+  /** Each time is the start of a day (UTC), and gets a bar. */
+  readonly daily?: boolean;
   readonly height?: number;
 }
 
@@ -35,7 +37,7 @@ export interface LiveChartProps {
  * get the newest, lowest and highest values.
  */
 export function LiveChart(props: LiveChartProps) {
-  const { title, series, data, format, spanSeconds = Number.POSITIVE_INFINITY, height = 168 } = props;
+  const { title, series, data, format, spanSeconds = Number.POSITIVE_INFINITY, height = 168, daily = false } = props;
   const isEmpty = data.slice(1).every((row) => row.every((value) => value === null));
   const place = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot>(undefined);
@@ -61,7 +63,7 @@ export function LiveChart(props: LiveChartProps) {
     if (isEmpty) return;
     const element = place.current!;
     const plot = new uPlot(
-      optionsOf({ element, series, format, height, spanSeconds, steps: stepsOf(props), onCursor: showValues }),
+      optionsOf({ element, series, format, height, spanSeconds, daily, steps: stepsOf(props), onCursor: showValues }),
       toAligned(latest.current),
       element,
     );
@@ -141,10 +143,11 @@ function optionsOf(options: {
   format: (value: number) => string;
   height: number;
   spanSeconds: number;
+  daily: boolean;
   steps: number[] | undefined;
   onCursor: (plot: uPlot) => void;
 }): uPlot.Options {
-  const { element, series, format, height, spanSeconds, steps, onCursor } = options;
+  const { element, series, format, height, spanSeconds, daily, steps, onCursor } = options;
   const colour = colourReader(element);
   const font = `12px ${getComputedStyle(element).fontFamily}`;
   const axis: uPlot.Axis = {
@@ -160,7 +163,9 @@ function optionsOf(options: {
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { size: 6 } },
     scales: {
-      x: { range: (_plot, min, max) => timeRange(min, max, spanSeconds) },
+      x: daily
+        ? { time: false, range: (_plot, min, max) => [min - DAY_SECONDS / 2, max + DAY_SECONDS / 2] }
+        : { range: (_plot, min, max) => timeRange(min, max, spanSeconds) },
       // The axis starts at zero and has some height even if all values are zero.
       y: { range: (_plot, _min, max) => [0, max > 0 ? Math.max(max * 1.1, steps?.[0] ?? 0) : 1] },
     },
@@ -171,6 +176,7 @@ function optionsOf(options: {
         size: 24,
         incrs: TIME_STEPS,
         values: (_plot, splits) => splits.map((seconds) => formatClock(seconds * 1_000)),
+        ...(daily && DAY_AXIS),
       },
       {
         ...axis,
@@ -193,6 +199,7 @@ function optionsOf(options: {
           points: { show: false, filter: (plot, row) => loneIndexes(plot.data[row]), size: 5, fill: stroke },
           ...(area && { fill: colour(`--chart-${number}`, 0.14) }),
           ...(dashed && { dash: [5, 4] }),
+          ...(daily && { paths: uPlot.paths.bars!({ size: [0.7] }), fill: stroke, width: 0 }),
         };
       }),
     ],
@@ -216,6 +223,12 @@ function widestOf(context: CanvasRenderingContext2D, font: string, texts: readon
 const LEAST_SECONDS = 60;
 /** Allowed distances between the marks on the time axis, seconds: whole minutes. */
 const TIME_STEPS = [60, 120, 300, 600, 1_800, 3_600, 7_200, 21_600, 43_200, 86_400];
+const DAY_SECONDS = 86_400;
+const DAY_AXIS: uPlot.Axis = {
+  space: 90,
+  incrs: [1, 2, 7, 14, 28, 56, 91, 182].map((days) => days * DAY_SECONDS),
+  values: (_plot, splits) => splits.map((seconds) => new Date(seconds * 1_000).toISOString().slice(0, 10)),
+};
 const BINARY_STEPS = Array.from({ length: 53 }, (_, power) => 2 ** power);
 const WHOLE_STEPS = Array.from({ length: 12 }, (_, power) => 10 ** power).flatMap((ten) => [ten, 2 * ten, 5 * ten]);
 

@@ -5,7 +5,7 @@ import { computed, signal } from '@preact/signals';
 import { currentPlace, keepPlace, type Place, scrollToPlace } from './place.ts';
 
 /** Paths that the server handles itself. */
-const NOT_PAGES = /^\/(api|assets|metrics|announce|scrape)(\/|$)/;
+const NOT_PAGES = /^\/(api|assets|metrics|announce|scrape|torrents)(\/|$)/;
 
 const address = signal(readAddress());
 

@@ -23,6 +23,7 @@ import type { ClusterLinks } from './cluster-links.ts';
 
 const TORRENT_TYPE = 'application/x-bittorrent';
 const REFUSALS = { 400: ErrorSchema, 409: ErrorSchema, 503: ErrorSchema };
+const ANY_ONE = { sort: 'publishedAt', offset: 0, limit: 1 } as const;
 const tags = ['catalogue'];
 
 /** The operator's routes for the catalogue. */
@@ -58,7 +59,9 @@ export function catalogueRoutes(tracker: Tracker, links: ClusterLinks, guard: Gu
         response: { 200: TorrentsSchema, 400: ErrorSchema, 503: ErrorSchema },
       },
       handler: async (request) => {
-        await catalogue.updateCounts();
+        // Each content's page asks, and most are not published. Those must not make large tables write.
+        const matches = await catalogue.list({ ...request.query, ...ANY_ONE });
+        if (matches.entries.length > 0) await catalogue.updateCounts();
         const { entries, total } = await catalogue.list(request.query);
         guard.check(request);
         return { torrents: entries.map((entry) => torrentJson(entry, request)), total };

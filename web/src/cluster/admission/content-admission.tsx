@@ -1,13 +1,12 @@
 import type { ComponentChildren } from 'preact';
 import type { Admission, AdmissionSummary } from '../../../../src/api/admission-schemas.ts';
-import type { CallerReply } from '../../../../src/api/schemas.ts';
 import { getJson } from '../../api/api-client.ts';
-import { token } from '../../api/token.ts';
 import { useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { commitIndex } from '../../live/cluster-live.ts';
+import { useIsAdministrator } from '../sign-in/use-is-administrator.ts';
 import { adding, type Change, isInForce, removing } from './changes.ts';
 import { useChanges } from './use-changes.tsx';
 
@@ -28,11 +27,13 @@ interface Listing {
 }
 
 /** @param sha1 as in the page's address, so it may be none */
-export function useContentAdmission(sha1: string, onChanged: () => void): ContentAdmission | undefined {
-  // Only a token makes an administrator.
-  const key = token.value !== '' && /^[0-9a-f]{40}$/i.test(sha1) ? sha1 : undefined;
-  const caller = useResource(key, (signal) => getJson<CallerReply>('/api/v1/caller', signal));
-  const isAdministrator = caller.data?.rights === 'administrator';
+export function useContentAdmission(
+  sha1: string,
+  isPublished: boolean,
+  onChanged: () => void,
+): ContentAdmission | undefined {
+  const isAdministrator = useIsAdministrator();
+  const key = /^[0-9a-f]{40}$/i.test(sha1) ? sha1 : undefined;
   const { data, reload } = useResource(isAdministrator ? key : undefined, (signal) => load(sha1, signal), commitIndex);
   const { make, question } = useChanges(() => {
     reload();
@@ -42,7 +43,7 @@ export function useContentAdmission(sha1: string, onChanged: () => void): Conten
 
   const { summary, deny, allow } = data;
   const isBlocked = deny.sha1s.length > 0 && isInForce('deny', summary.mode);
-  const lacksPermission = allow.sha1s.length === 0 && isInForce('allow', summary.mode);
+  const lacksPermission = !isPublished && allow.sha1s.length === 0 && isInForce('allow', summary.mode);
   const what = 'this content';
   const buttonFor = (change: Change, label = change.verb) => (
     <Button onClick={() => make(change).catch(toastError)}>{label}</Button>

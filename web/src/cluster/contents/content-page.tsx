@@ -1,3 +1,4 @@
+import type { Torrent } from '../../../../src/api/catalogue-schemas.ts';
 import type { ContentDetail } from '../../../../src/api/schemas.ts';
 import { knownLeft } from '../../../../src/bittorrent/known-left.ts';
 import { authority } from '../../../../src/net/address.ts';
@@ -19,6 +20,7 @@ import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { cluster, commitIndex, localTime } from '../../live/cluster-live.ts';
 import { useContentAdmission } from '../admission/content-admission.tsx';
 import { PeerPagesButton } from '../peer-pages.tsx';
+import { TorrentCards, usePublication } from '../published/torrent-cards.tsx';
 import { userCommand } from '../user-command.ts';
 import { magnetLink } from './magnet-link.ts';
 
@@ -39,12 +41,14 @@ export function ContentPage({ sha1 }: { sha1: string }) {
     isAged,
   );
 
-  const admission = useContentAdmission(sha1, reload);
+  const publication = usePublication(sha1);
+  const isPublished = publication?.torrent.retiredAt === null;
+  const admission = useContentAdmission(sha1, isPublished, reload);
 
   // A content that has been blocked or forgotten meanwhile still has its old data here.
   const missing = error instanceof ApiFailure && (error.status === 404 || error.status === 400);
   if (data === undefined || missing || admission?.refusal) {
-    const name = admission?.name ?? data?.name;
+    const name = publication?.torrent.name ?? admission?.name ?? data?.name;
     return (
       <Page
         title={name ?? 'Content'}
@@ -54,7 +58,8 @@ export function ContentPage({ sha1 }: { sha1: string }) {
       >
         {admission?.refusal}
         {admission?.refusal && <Sha1 value={sha1} short={false} />}
-        {missing && !admission?.refusal && (
+        {publication && <TorrentCards {...publication} />}
+        {missing && !admission?.refusal && !publication && (
           <EmptyState icon="contents" title="The cluster does not know this content">
             {error.message}
           </EmptyState>
@@ -97,8 +102,9 @@ export function ContentPage({ sha1 }: { sha1: string }) {
         )}
       </StatTiles>
       <Card title="How to download">
-        <GetIt content={data} />
+        <GetIt content={data} published={isPublished ? publication.torrent : undefined} />
       </Card>
+      {publication && <TorrentCards {...publication} />}
       <Card title="Peers" actions={<a href={`/tables?search=${sha1}`}>Rows in the tables</a>} flush>
         <DataTable
           caption={`Peers of ${name ?? sha1}`}
@@ -116,7 +122,9 @@ export function ContentPage({ sha1 }: { sha1: string }) {
               </EmptyState>
             ) : (
               <EmptyState icon="peers" title="No peer shares this content right now">
-                The cluster removes a content after a day without peers, or earlier if it has very many.
+                {isPublished
+                  ? 'Nobody can download it until a seeder returns.'
+                  : 'The cluster removes a content after a day without peers, or earlier if it has very many.'}
               </EmptyState>
             )
           }
@@ -137,9 +145,10 @@ export function ContentPage({ sha1 }: { sha1: string }) {
   );
 }
 
-function GetIt({ content: { sha1, name } }: { content: ContentDetail }) {
+function GetIt({ content: { sha1, name }, published }: { content: ContentDetail; published: Torrent | undefined }) {
   const command = userCommand(cluster.value!, ['get', sha1]);
-  const magnet = magnetLink({ sha1, name }, cluster.value!);
+  const plain = magnetLink({ sha1, name }, cluster.value!);
+  const magnet = plain && (published?.magnet ?? plain);
   return (
     <Facts>
       <Fact label="Info hash">
@@ -153,9 +162,21 @@ function GetIt({ content: { sha1, name } }: { content: ContentDetail }) {
         </span>
       </Fact>
       <Fact label="With any BitTorrent client">
-        <span class="with-copy">
-          <a href={magnet}>Magnet link</a> <CopyButton text={magnet} label="Copy the magnet link" />
-        </span>
+        {magnet === undefined ? (
+          <span>
+            This tracker is private. Each user needs a torrent with their own passkey
+            {published && (
+              <>
+                , from <a href="/torrents/">the public page</a>
+              </>
+            )}
+            .
+          </span>
+        ) : (
+          <span class="with-copy">
+            <a href={magnet}>Magnet link</a> <CopyButton text={magnet} label="Copy the magnet link" />
+          </span>
+        )}
       </Fact>
     </Facts>
   );

@@ -1,22 +1,19 @@
 import type { Cluster } from '../../../../src/api/schemas.ts';
-import { addressOf } from '../../live/member-address.ts';
+import { needPasskey } from '../../../../src/api/torrent-command.ts';
 
 /** More trackers would make the link too long for chat programs. */
-const MAX_TRACKERS = 5;
+const MAX_TRACKERS = 6;
 
-/** Returns a magnet link (BEP 9) with living members as trackers. Any of them can answer. */
+/** Returns a magnet link (BEP 9) with the cluster's announce URLs; undefined for a private tracker, which would refuse it. */
 export function magnetLink(
   content: { sha1: string; name: string | null },
-  { members }: Pick<Cluster, 'members'>,
-): string {
-  const trackers = members.filter(({ alive }) => alive).map(addressOf);
+  { announceUrls }: Pick<Cluster, 'announceUrls'>,
+): string | undefined {
+  if (needPasskey(announceUrls)) return undefined;
   const parts = [
     `xt=urn:btih:${content.sha1}`,
     ...(content.name === null ? [] : [`dn=${encodeURIComponent(content.name.toWellFormed())}`]),
-    ...trackers
-      .filter((address) => address !== undefined)
-      .slice(0, MAX_TRACKERS)
-      .map((address) => `tr=${encodeURIComponent(`udp://${address}/announce`)}`),
+    ...announceUrls.slice(0, MAX_TRACKERS).map((url) => `tr=${encodeURIComponent(url)}`),
   ];
   return `magnet:?${parts.join('&')}`;
 }

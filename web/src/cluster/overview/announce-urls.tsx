@@ -1,10 +1,11 @@
-import { needPasskey, PASSKEY, torrentCommand } from '../../../../src/api/torrent-command.ts';
+import { needPasskey, PASSKEY } from '../../../../src/api/torrent-command.ts';
 import { Card } from '../../components/card.tsx';
 import { CopyButton } from '../../components/text.tsx';
 import { cluster } from '../../live/cluster-live.ts';
 import { Command } from '../command.tsx';
+import { userCommand } from '../user-command.ts';
 
-/** Shows the URLs of all members, to copy into a client or into `mktorrent`. */
+/** Shows the URLs of all members, to copy into a client. */
 export function AnnounceUrls() {
   const { announceUrls } = cluster.value!;
   if (announceUrls.length === 0) return null;
@@ -20,8 +21,8 @@ export function AnnounceUrls() {
             </li>
           ))}
         </ul>
-        <p class="soft">To make a torrent with all of them:</p>
-        <Command text={torrentCommand(announceUrls)} />
+        <p class="soft">To publish a file with all of them:</p>
+        <Command text={userCommand(cluster.value!, ['publish', 'FILE'])} />
         {needPasskey(announceUrls) && <p class="soft">Replace {PASSKEY} with a user's passkey.</p>}
       </div>
     </Card>

@@ -49,7 +49,8 @@ export function differs(member: Member, master: Member): boolean {
 }
 
 function stateOf(warnings: readonly ClusterWarning[], hasMajority: boolean): ClusterHealth['state'] {
-  const [first] = warnings;
+  // A missing seeder is no fault of the cluster.
+  const first = warnings.find(({ kind }) => kind !== 'unseeded');
   if (first === undefined) return 'healthy';
   if (first.kind === 'no-quorum' || first.kind === 'founding' || first.kind === 'joining') return 'no-quorum';
   if (first.kind === 'replaced' && !hasMajority) return 'no-quorum';

@@ -132,6 +132,9 @@ const SHORT_NAME_BYTES = 255;
 
 /** Returns the UTF-8 of a name, cut to the length that the list of contents allows. */
 export function shortName(name: string): Uint8Array {
-  const bytes = new Uint8Array(SHORT_NAME_BYTES);
-  return bytes.subarray(0, new TextEncoder().encodeInto(name, bytes).written);
+  // `encodeInto` may stop earlier than it must, and all instances need the same result.
+  const bytes = new TextEncoder().encode(name);
+  let end = SHORT_NAME_BYTES;
+  while ((bytes[end] & 0xc0) === 0x80) end--;
+  return bytes.subarray(0, end);
 }

@@ -26,6 +26,7 @@ const GROUPS: Readonly<Record<string, Summaries>> = {
     failover: 'downtime when the master fails, against etcd',
     cluster: 'announces per second, and the time to join or restart',
     replication: 'CPU time and disk writes per change, against etcd',
+    publish: 'many published torrents, and their visitors, against nginx',
     overload: 'what clients notice of a flood of TLS handshakes',
     'one-address': 'downtime behind an address that keepalived moves',
     'power-cut': 'how soon real clients find a seeder after a power cut',

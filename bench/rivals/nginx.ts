@@ -1,4 +1,4 @@
-/** nginx from Debian's package, which gives opentracker HTTPS. It runs as one process, since it has one core. */
+/** nginx from Debian's package. It runs as one process, since it has one core. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -10,18 +10,10 @@ import { scratchFolder } from '../runner/folders.ts';
 import { type RunningServer, startPinned } from '../server.ts';
 import { freePort } from './free-port.ts';
 
-export async function startNginx(tracker: RunningServer, certificate: CertificateFiles): Promise<RunningServer> {
-  const folder = scratchFolder();
-  const port = await freePort();
-  const configuration = `
-    daemon off;
-    master_process off;
-    pid ${folder}/pid;
-    events { worker_connections 4096; multi_accept on; }
-    http {
-      access_log off;
-      client_body_temp_path ${folder};
-      proxy_temp_path ${folder};
+/** Gives a tracker HTTPS. */
+export function startNginx(tracker: RunningServer, certificate: CertificateFiles): Promise<RunningServer> {
+  return start(
+    (port) => `
       server {
         listen 127.0.0.1:${port} ssl backlog=4096;
         ssl_certificate ${certificate.certFile};
@@ -39,7 +31,34 @@ export async function startNginx(tracker: RunningServer, certificate: Certificat
           proxy_bind $remote_addr;
           proxy_pass http://127.0.0.1:${tracker.port};
         }
-      }
+      }`,
+  );
+}
+
+export function startFileServer(root: string): Promise<RunningServer> {
+  return start(
+    (port) => `
+      sendfile on;
+      tcp_nopush on;
+      open_file_cache max=900;
+      keepalive_requests 1000000;
+      server { listen 127.0.0.1:${port} backlog=4096; root ${root}; }`,
+  );
+}
+
+async function start(serverAt: (port: number) => string): Promise<RunningServer> {
+  const folder = scratchFolder();
+  const port = await freePort();
+  const configuration = `
+    daemon off;
+    master_process off;
+    pid ${folder}/pid;
+    events { worker_connections 4096; multi_accept on; }
+    http {
+      access_log off;
+      client_body_temp_path ${folder};
+      proxy_temp_path ${folder};
+      ${serverAt(port)}
     }`;
   const file = join(folder, 'nginx.conf');
   writeFileSync(file, configuration);

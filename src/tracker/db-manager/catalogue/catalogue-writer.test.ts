@@ -87,7 +87,10 @@ function assertTablesShow(path, { state, days }) {
   for (const entry of reader.list(ALL).entries) {
     assert.equal(entry.retiredAt === null, state.catalogue.has(entry.sha1));
     const own = rows.filter((row) => row.sha1 === entry.sha1);
-    assert.equal(entry.downloads, own.reduce((sum, row) => sum + row.downloads, 0));
+    assert.equal(
+      entry.downloads,
+      own.reduce((sum, row) => sum + row.downloads, 0),
+    );
     const isServed = entry.retiredAt === null && state.admission.admits(wordsOf(entry.sha1), 0);
     const file = [0, 2].flatMap((at) => [...(reader.part(entry.sha1, at)?.bytes ?? [])]);
     assert.deepEqual(file, isServed ? Array(entry.bytes).fill(Number(entry.digest)) : []);

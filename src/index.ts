@@ -1,8 +1,10 @@
 // The library: the only entry for other programs (docs/LIBRARY.md). Whatever it exports is a promise to them.
 // Each function loads its code when it is called, so a program pays only for what it uses.
 
+import type { Catalogue } from './api/publishing/catalogue-control.ts';
 import type { Address, ContentHandle, PeerControl } from './sharing/base/peer-control.ts';
 
+export type * from './api/publishing/catalogue-control.ts';
 export type * from './sharing/base/peer-control.ts';
 
 export interface PeerOptions {
@@ -86,6 +88,13 @@ export interface RunningTracker extends Address, AsyncDisposable {
   close(): Promise<void>;
 }
 
+export interface CatalogueOptions {
+  /** Of any instance, such as `http://192.0.2.1:6969/`. */
+  readonly url: string;
+  /** An admin token; for `list`, a viewer token is enough. Your own instance on this machine needs none. */
+  readonly adminToken?: string | undefined;
+}
+
 /** Starts a peer in this process. Rejects with IN_USE if another peer runs with the same `data`. */
 export async function openPeer(options: PeerOptions = {}): Promise<PeerControl> {
   return await guarded(() => loadAndOpenPeer(options));
@@ -108,6 +117,12 @@ export async function startTracker(options: TrackerOptions = {}): Promise<Runnin
     const { startLoneTracker } = await import('./api/tracker/lone-tracker.ts');
     return await startLoneTracker(options.port ?? 0);
   });
+}
+
+/** Returns the catalogue of a cluster, to publish, retire and list torrents. It keeps no connection, so it needs no closing. */
+export async function openCatalogue(options: CatalogueOptions): Promise<Catalogue> {
+  const { libraryCatalogue } = await import('./cli/tracker-client/library-catalogue.ts');
+  return libraryCatalogue(options.url, options.adminToken);
 }
 
 async function loadAndOpenPeer(options: PeerOptions): Promise<PeerControl> {

@@ -36,6 +36,21 @@ export const COMMANDS = {
     summary: 'Show the cluster, what is wrong with it, and your peer',
     load: async () => (await import('./admin/status-command.ts')).statusCommand(),
   },
+  publish: {
+    heading: TRACKER,
+    summary: 'Put files or torrents on the public page and into the feed',
+    load: async () => (await import('./admin/publish/publish-command.ts')).publishCommand(),
+  },
+  retire: {
+    heading: TRACKER,
+    summary: 'Stop publishing a torrent, and keep its counts',
+    load: async () => (await import('./admin/publish/retire-command.ts')).retireCommand(),
+  },
+  'announce-urls': {
+    heading: TRACKER,
+    summary: 'Show the announce URLs, or state those of a proxy',
+    load: async () => (await import('./admin/publish/announce-urls-command.ts')).announceUrlsCommand(),
+  },
   events: {
     heading: TRACKER,
     summary: 'Show what happened to the cluster',

@@ -126,11 +126,39 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     examples: [
       ['contents', 'everything in this network'],
       ['contents --tracker 192.0.2.1', 'only what this tracker knows'],
+      ['contents --sort downloads', 'published torrents, most wanted first'],
     ],
     options: {
+      '--published': 'List the published torrents, with their downloads',
+      '--retired': 'List the retired ones',
+      '--sort': 'date, name, size, downloads or recent-downloads',
+      '--daily-downloads': 'Print their downloads of each day, as CSV',
       '--limit': 'Print at most this many',
       '--tracker': 'Ask this tracker, such as one in another network',
       '--json': 'Print one JSON object per file or folder',
+    },
+  },
+  publish: {
+    about: [
+      "Put torrents on the tracker's public page and into its feed. For a file or",
+      'folder, it makes the torrent, and your peer seeds it in the background.',
+      'Repeating it is harmless. `swarmkeeper retire` ends it.',
+    ],
+    examples: [
+      ['publish release-1.iso', 'make a torrent, and seed it'],
+      ['publish a.torrent b.torrent', 'torrents that others seed'],
+      ['publish nightly.iso --wait-for 2', 'exit once two others seed it'],
+    ],
+    options: {
+      '--web-seed': 'A web server that has the files too',
+      '--comment': 'Text for the torrent',
+      '--wait-for': 'Wait until this many other machines seed it',
+      '--timeout': 'Fail if that takes longer, such as 2h',
+      '--replace': 'Then retire earlier releases of the same name',
+      '--passkey-file': 'For a private tracker: the passkey to seed with',
+      '--from-file': 'Read more paths from it, one per line',
+      '--exclude': 'Leave out what matches, such as "*.tmp"',
+      '--admin-token-file': 'For an instance that is not your own',
     },
   },
   machines: {

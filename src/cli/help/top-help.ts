@@ -19,10 +19,10 @@ Usage: swarmkeeper <command> [options]
 ${Array.from(groups, ([heading, commands]) => `${heading}:\n${commands.join('\n')}`).join('\n\n')}
 
 Examples:
-  swarmkeeper up --lan       # run a tracker; it says how to add machines
-  swarmkeeper status         # show its instances and announce URLs
-  swarmkeeper share big.iso  # on the machine that has the file
-  swarmkeeper get big.iso    # on every machine that wants it
+  swarmkeeper up --lan         # run a tracker; it says how to add machines
+  swarmkeeper publish big.iso  # list a file there, and seed it
+  swarmkeeper share big.iso    # without a tracker: offer a file in the network
+  swarmkeeper get big.iso      # on every machine that wants it
 
 \`swarmkeeper <command> --help\` explains a command, and --help-all shows all its
 options. \`swarmkeeper --version\` shows the version.

@@ -21,6 +21,9 @@ const INHERITED: Readonly<Record<string, readonly string[]>> = {
   status: ['group'],
   events: ['group'],
   contents: ['group'],
+  publish: ['group'],
+  retire: ['group'],
+  'announce-urls': ['group'],
   backup: ['group'],
   admission: ['group'],
   site: ['group'],
@@ -32,6 +35,7 @@ const INHERITED: Readonly<Record<string, readonly string[]>> = {
 /** Another command had each of these options first. A variable for that one must not rename or replace files. */
 const WITHOUT_VARIABLE: ReadonlySet<string> = new Set([
   'get --name',
+  'publish --replace',
   'send --update',
   'share --update',
   'share --keep-edits',

@@ -5,6 +5,8 @@ import { canBeCopied } from '../terminal/text-width.ts';
 
 export type Listed = Content & { readonly sharedBy?: readonly string[]; readonly origin?: string };
 
+/** A longer list is printed as several tables, so that it needs little memory and begins soon. */
+export const MAX_TABLE_ROWS = 10_000;
 const SHA1_DIGITS = 40;
 
 const FORMATS = {

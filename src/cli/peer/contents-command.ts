@@ -1,3 +1,4 @@
+import { Option } from '@commander-js/extra-typings';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { defaultPeerFolder, trackerMemory } from '../../sharing/base/data-folder/peer-folder.ts';
 import { CommandError } from '../command-error.ts';
@@ -9,15 +10,37 @@ import {
   type TrackerClientOptions,
   trackerToAsk,
 } from '../tracker-client/client-options.ts';
-import { readableInstance, readingCommand } from '../tracker-client/read-access.ts';
-import { CONTENT_COLUMNS, contentLines, type Listed } from './content-lines.ts';
+import { readableInstance, readingCommand, trackerToRead } from '../tracker-client/read-access.ts';
+import { CONTENT_COLUMNS, contentLines, type Listed, MAX_TABLE_ROWS } from './content-lines.ts';
 
-/** A longer list is printed as several tables, so that it needs little memory and begins soon. */
-const MAX_TABLE_ROWS = 10_000;
+/** The values of `--sort`, and their names in the API. */
+const SORTS = {
+  date: 'publishedAt',
+  name: 'name',
+  size: 'size',
+  downloads: 'downloads',
+  'recent-downloads': 'recentDownloads',
+} as const;
 
 export function contentsCommand() {
   return readingCommand('contents')
     .description('List the files and folders that are shared on this network')
+    .option('--published', 'List the published torrents instead, with their downloads in all and in the last 30 days')
+    .option('--retired', 'List the retired torrents; with --published, both')
+    .addOption(
+      new Option(
+        '--sort <order>',
+        'Order of these torrents (default: date, the newest first). Sorting by downloads implies --published',
+      ).choices(Object.keys(SORTS) as (keyof typeof SORTS)[]),
+    )
+    .addOption(
+      new Option('--daily-downloads', 'Print the downloads of each torrent on each day (UTC), as CSV').conflicts([
+        'retired',
+        'sort',
+        'limit',
+        'json',
+      ]),
+    )
     .option('--limit <n>', 'Print at most this many (default: all)', positiveCount)
     .option('--no-local-discovery', 'List only what the tracker knows; do not ask the machines of this network')
     .option('--json', 'Print one JSON line per file or folder')
@@ -26,7 +49,17 @@ export function contentsCommand() {
       `\nColumns:\n${CONTENT_COLUMNS.map(({ title, description }) => `  ${title.padEnd(11)}${description}`).join('\n')}\n` +
         '\nExample:\n  swarmkeeper contents\n  swarmkeeper contents --tracker 127.0.0.1:6969 --limit 20',
     )
-    .action(async ({ limit = Number.POSITIVE_INFINITY, json, localDiscovery, ...options }) => {
+    .action(async ({ limit = Number.POSITIVE_INFINITY, json, localDiscovery, ...options }, command) => {
+      const { published, retired, sort, dailyDownloads } = options;
+      if (published || retired || dailyDownloads || sort?.endsWith('downloads')) {
+        const { printDailyDownloads, printPublished } = await import('./published-list.ts');
+        const instance = await trackerToRead(options);
+        if (dailyDownloads) return await printDailyDownloads(instance);
+        const state = retired ? (published ? 'all' : 'retired') : 'published';
+        const order = sort === 'name' ? 'asc' : 'desc';
+        return await printPublished(instance, { state, sort: SORTS[sort ?? 'date'], order }, limit, json === true);
+      }
+      if (sort) command.error(`error: --sort ${sort} is for published torrents; add --published`);
       const { tracker, nearby, lastTracker } =
         localDiscovery && !options.tracker
           ? await survey(options)

@@ -30,6 +30,8 @@ export interface AskOptions {
   readonly body?: object;
   /** Sent instead, as it is. */
   readonly text?: Buffer;
+  /** A torrent file to send instead. */
+  readonly torrent?: Uint8Array;
   /** Without one here or in the address, a refused request is repeated with the token of the user's own instance. */
   readonly adminToken?: string | undefined;
   readonly timeoutMs?: number | undefined;
@@ -184,17 +186,22 @@ function codeIn({ status, body }: Answer): string | undefined {
 
 function send(address: TrackerAddress, path: string, options: SendOptions): Promise<Answer> {
   const { method, adminToken, at, isStream, timeoutMs = TIMEOUT_MS } = options;
-  const body = options.text ?? (options.body && Buffer.from(JSON.stringify(options.body)));
+  const body = options.torrent ?? options.text ?? (options.body && Buffer.from(JSON.stringify(options.body)));
   const headers = {
     ...options.headers,
     ...(adminToken !== undefined && { authorization: `Bearer ${adminToken}` }),
-    ...(body !== undefined && { 'content-type': options.text ? 'text/plain' : 'application/json' }),
+    ...(body !== undefined && { 'content-type': contentTypeOf(options) }),
   };
   return within(address, at, timeoutMs, async (request) => {
     const { status, response } = await request(path, { method, headers, body });
     const text = isStream && status === 200 ? '' : (await readBody(response, MAX_ANSWER_BYTES)).toString();
     return { status, body: text, response };
   });
+}
+
+function contentTypeOf({ torrent, text }: AskOptions): string {
+  if (torrent) return 'application/x-bittorrent';
+  return text ? 'text/plain' : 'application/json';
 }
 
 type Request = (path: string, options: Omit<HttpRequest, 'signal'>) => Promise<HttpReply>;

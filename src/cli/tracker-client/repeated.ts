@@ -8,12 +8,12 @@ export const RETRY_MS = 250;
 const PASSING = new Set(['NOT_MASTER', 'UNCERTAIN', 'LOG_OVERLOADED', 'OVERLOADED', 'TABLES_BEHIND']);
 
 /** Repeats a request while the cluster elects a master. Repeating it must be harmless. */
-export async function repeated<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
+export async function repeated<Answer>(ask: () => Promise<Answer>, isPassing = mayPass): Promise<Answer> {
   for (const end = performance.now() + PATIENCE_MS; ; await pause(RETRY_MS)) {
     try {
       return await ask();
     } catch (error) {
-      if (!mayPass(error) || performance.now() > end) throw error;
+      if (!isPassing(error) || performance.now() > end) throw error;
     }
   }
 }

@@ -1,0 +1,27 @@
+import { PASSKEY_PATTERN } from '../../bittorrent/tracker-target.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
+import { needPasskey, PASSKEY } from '../torrent-command.ts';
+
+/** How a peer seeds at a cluster. */
+export interface SeedingRules {
+  /** They may contain a passkey. */
+  readonly trackers: readonly string[];
+  readonly isPrivate: boolean;
+}
+
+const WHOLE_PASSKEY = new RegExp(`^${PASSKEY_PATTERN}$`);
+/** The peer does not announce by WebSocket. */
+const USABLE_URL = /^(?:udp|https?):/;
+
+/** @throws {CodedError} NEEDS_PASSKEY, BAD_PASSKEY */
+export function seedingRules(announceUrls: readonly string[], passkey: string | undefined): SeedingRules {
+  const urls = announceUrls.filter((url) => USABLE_URL.test(url));
+  if (!needPasskey(announceUrls)) return { trackers: urls, isPrivate: false };
+  if (passkey === undefined) {
+    throw new CodedError('NEEDS_PASSKEY', 'the tracker is private, so your peer needs a passkey to seed');
+  }
+  if (!WHOLE_PASSKEY.test(passkey)) {
+    throw new CodedError('BAD_PASSKEY', 'a passkey has 16 to 64 letters, digits, dashes or underscores');
+  }
+  return { trackers: urls.map((url) => url.replace(`/${PASSKEY}/`, `/${passkey}/`)), isPrivate: true };
+}

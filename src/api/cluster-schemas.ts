@@ -34,6 +34,9 @@ export const CallerSchema = z
       description:
         'A viewer may read, a named viewer also the addresses of peers. An administrator may read and change everything',
     }),
+    address: z.string().optional().meta({
+      description: 'The address of this client, as the instance sees it. Missing if a proxy hides it',
+    }),
     runFile: z.string().nullable().meta({
       description: "Where the commands of the instance's own user find a token; null for clients on other machines",
     }),

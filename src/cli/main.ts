@@ -11,6 +11,8 @@ import { errorLines, printError, printJson } from './terminal/output.ts';
 guardThreadPool();
 // A closed pipe is not an error. For example, `swarmkeeper contents | head` stops reading early.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  // These commands print while they make changes, so they must finish.
+  if (error.code === 'EPIPE' && ['publish', 'retire'].includes(process.argv[2])) return;
   if (error.code === 'EPIPE') process.exit(EXIT_DONE);
   // A command whose terminal has closed gets SIGHUP too, and must still be able to end cleanly.
   if (error.code === 'EIO' || process.exitCode === EXIT_FAILED) return;

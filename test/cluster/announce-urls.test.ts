@@ -27,5 +27,6 @@ test("an instance lists another one's certificate and public address, and follow
   assert.equal((await runSwarmkeeper(['site', '--mode', 'private', ...tracker])).code, 0);
   await waitFor('the mode', async () => (await api.cluster()).announceUrls?.length === 1);
   const { stdout } = await runSwarmkeeper(['status', ...tracker]);
-  assert.ok(stdout.includes(`\n  mktorrent -p -a https://${at}/PASSKEY/announce FILE\nReplace PASSKEY`), stdout);
+  assert.ok(stdout.includes(`\n  https://${at}/PASSKEY/announce\nReplace PASSKEY`), stdout);
+  assert.match(stdout, /^ {2}swarmkeeper publish FILE --passkey-file /m);
 });

@@ -16,7 +16,7 @@ import { Terminals } from './terminals.ts';
 const NAMES = ['one', 'two', 'three'];
 const MAX_WORDS = 900;
 const PAGE = readFileSync(join(ROOT, 'docs/operating/tutorial.md'), 'utf8');
-const skip = otherUserMissing || missingForLan() || missingPrograms('mktorrent', 'aria2c');
+const skip = otherUserMissing || missingForLan() || missingPrograms('aria2c');
 
 test('the tutorial is short', () => {
   assert.ok(PAGE.trim().split(/\s+/).length <= MAX_WORDS);
@@ -56,21 +56,20 @@ test("the tutorial's commands work for an ordinary user", { skip }, async () => 
   assert.match(shown, /^one +master/m);
   assert.doesNotMatch(shown, /warning/);
 
-  // 2. Make a torrent
-  const making = next();
-  const mktorrent = /^ {2}(mktorrent .*) FILE$/m.exec(shown)![1];
-  assert.ok(making.replaceAll(/ *\\\n */g, ' ').includes(`${mktorrent} sample.bin\n`), mktorrent);
-  await first.until('`up` names all machines too', () => first.stdout.includes(mktorrent));
-  await machines.run('two', making);
-  machines.start('two', next());
+  // 2. Publish a file
+  assert.match(shown, /^ {2}swarmkeeper publish FILE$/m);
+  await first.until('`up` says the same', () => first.stdout.includes('swarmkeeper publish FILE'));
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(async () => void (await machines.run('two', 'swarmkeeper stop')));
+  const published = await machines.run('two', next());
+  const sha1 = /^ {2}sha1 +(\w{40})$/m.exec(published)?.[1] ?? assert.fail(published);
   const contents = next();
-  const listed = () =>
-    waitFor('the seeder', async () => /^[0-9a-f]{8}\S*(?: +\S+)*? +1 +0\b/m.test(await machines.run('two', contents)));
-  await listed();
+  const hasSeeder = async () => /^sample\.bin .*:\d\d +[1-9] /m.test(await machines.run('two', contents));
+  assert.ok(await hasSeeder());
 
   // 3. Cut the power
   await machines.cutPower('one');
-  await machines.run('three', next());
+  await machines.run('three', next().replace('SHA1', sha1));
   assert.ok(machines.read('two', 'sample.bin').equals(machines.read('three', 'sample.bin')));
   assert.match(await status('three'), /^warning: one is dead/m);
 
@@ -93,7 +92,7 @@ test("the tutorial's commands work for an ordinary user", { skip }, async () => 
   const joined = await Promise.all(['one', 'three'].map((name) => up(name, joining(name))));
   await allVote();
   assert.doesNotMatch(await status('three'), /warning/);
-  await listed();
+  await waitFor('the seeder', hasSeeder);
   assert.deepEqual(blocks, []);
 
   // The next day

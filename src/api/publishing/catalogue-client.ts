@@ -1,5 +1,5 @@
-import type { z } from 'zod';
-import { CodedError } from '../../runtime/coded-error.ts';
+import { z } from 'zod';
+import { CodedError, codeOf } from '../../runtime/coded-error.ts';
 import { formatBytes } from '../../runtime/text/format-bytes.ts';
 import { MAX_TORRENT_BYTES } from '../../tracker/base/catalogue.ts';
 import { PublishedSchema, RetiredSchema, TorrentSchema, TorrentsSchema, WaitedSchema } from '../catalogue-schemas.ts';
@@ -13,7 +13,7 @@ export interface ApiRequest {
   readonly torrent?: Uint8Array;
 }
 
-/** Sends a request to an instance, and repeats it through a failover. @param path follows `/api/v1/` */
+/** Sends a request to an instance, and repeats it through a failover. @param path follows `/api/v1/`, unless it begins with a slash */
 export type AskInstance = <Schema extends z.ZodType>(
   path: string,
   schema: Schema,
@@ -54,6 +54,17 @@ export class CatalogueClient {
   /** Fails unless the instance has a catalogue, and lets this client change it. It changes nothing. */
   async requireRights(): Promise<void> {
     await this.waitForInstances();
+  }
+
+  /** For a private tracker. @throws {CodedError} BAD_PASSKEY */
+  async requirePasskey(passkey: string): Promise<void> {
+    try {
+      await this.ask(`/torrents/changes.json?${new URLSearchParams({ passkey })}`, z.object({}));
+    } catch (cause) {
+      throw codeOf(cause) === 'UNAUTHORIZED'
+        ? new CodedError('BAD_PASSKEY', (cause as Error).message, { cause })
+        : cause;
+    }
   }
 
   /** Also finds a retired one. */

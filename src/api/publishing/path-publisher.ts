@@ -77,7 +77,7 @@ export class PathPublisher {
     return content;
   }
 
-  /** If the cluster refuses a new item, the peer must not go on offering it. */
+  /** If the cluster refuses a new item, the peer must not keep offering it. */
   async #publishShared({ id, sha1 }: SharedContent, options: PathOptions): Promise<Publication> {
     const { client, peer } = this.#parts;
     const { webSeeds = [], comment, wait } = options;

@@ -1,6 +1,7 @@
 import { PASSKEY_PATTERN } from '../../bittorrent/tracker-target.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { needPasskey, PASSKEY } from '../torrent-command.ts';
+import type { CatalogueClient } from './catalogue-client.ts';
 
 /** How a peer seeds at a cluster. */
 export interface SeedingRules {
@@ -10,18 +11,17 @@ export interface SeedingRules {
 }
 
 const WHOLE_PASSKEY = new RegExp(`^${PASSKEY_PATTERN}$`);
-/** The peer does not announce by WebSocket. */
-const USABLE_URL = /^(?:udp|https?):/;
 
 /** @throws {CodedError} NEEDS_PASSKEY, BAD_PASSKEY */
-export function seedingRules(announceUrls: readonly string[], passkey: string | undefined): SeedingRules {
-  const urls = announceUrls.filter((url) => USABLE_URL.test(url));
-  if (!needPasskey(announceUrls)) return { trackers: urls, isPrivate: false };
+export async function seedingRules(client: CatalogueClient, passkey: string | undefined): Promise<SeedingRules> {
+  const { announceUrls: urls } = await client.cluster();
+  if (!needPasskey(urls)) return { trackers: urls, isPrivate: false };
   if (passkey === undefined) {
     throw new CodedError('NEEDS_PASSKEY', 'the tracker is private, so your peer needs a passkey to seed');
   }
   if (!WHOLE_PASSKEY.test(passkey)) {
     throw new CodedError('BAD_PASSKEY', 'a passkey has 16 to 64 letters, digits, dashes or underscores');
   }
+  await client.requirePasskey(passkey);
   return { trackers: urls.map((url) => url.replace(`/${PASSKEY}/`, `/${passkey}/`)), isPrivate: true };
 }

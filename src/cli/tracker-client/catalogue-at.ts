@@ -17,13 +17,17 @@ type WithToken = <Answer>(send: (adminToken: string | undefined) => Promise<Answ
  * Returns a client that repeats its requests through a failover. Once the instance has answered, that includes its own
  * restart, and a floating address that moves.
  */
-export function catalogueAt(tracker: TrackerAddress, withToken: WithToken = (send) => send(undefined)): CatalogueClient {
+export function catalogueAt(
+  tracker: TrackerAddress,
+  withToken: WithToken = (send) => send(undefined),
+): CatalogueClient {
   let hasAnswered = false;
   const isPassing = (error: unknown) => mayPass(error) || (hasAnswered && codeOf(error) === 'UNREACHABLE');
   return new CatalogueClient(async (path, schema, request = {}) => {
+    const route = path.startsWith('/') ? path : `/api/v1/${path}`;
     const timeoutMs = PATIENCE_MS + Math.round((request.torrent?.length ?? 0) / SLOWEST_BYTES_PER_MS);
     const send = (adminToken: string | undefined) =>
-      askApi(tracker, `/api/v1/${path}`, schema, { ...request, adminToken, timeoutMs });
+      askApi(tracker, route, schema, { ...request, adminToken, timeoutMs });
     try {
       const answer = await repeated(() => withToken(send), isPassing);
       hasAnswered = true;

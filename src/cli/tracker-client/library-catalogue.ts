@@ -18,7 +18,7 @@ export function libraryCatalogue(url: string, adminToken: string | undefined): C
     publish: (torrent) => client.publish(torrent, { wait: true }),
     async publishPath(path, peer, options = {}) {
       await client.requireRights();
-      const rules = seedingRules((await client.cluster()).announceUrls, options.passkey);
+      const rules = await seedingRules(client, options.passkey);
       const publisher = await PathPublisher.open({ client, peer, rules, notes });
       return await publisher.publish(path, { ...options, wait: true });
     },

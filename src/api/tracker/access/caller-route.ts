@@ -30,8 +30,9 @@ export function callerRoute(guard: Guard, run: Run | undefined): FastifyPluginAs
       handler: async (request) => {
         const { rights, token, origin } = guard.callerOf(request);
         if (token === 'wrong' || token === 'blocked') guard.refuse(request, 'viewer');
-        if (run === undefined || !origin.isHere) return { rights, runFile: null, proof: null };
-        return { rights, runFile: run.file, proof: proofOf(run.token, request.query.challenge) };
+        const { address } = origin;
+        if (run === undefined || !origin.isHere) return { rights, address, runFile: null, proof: null };
+        return { rights, address, runFile: run.file, proof: proofOf(run.token, request.query.challenge) };
       },
     });
   };

@@ -8,7 +8,10 @@ import { adminCatalogue, requireEverywhere } from './admin-catalogue.ts';
 export function announceUrlsCommand() {
   return readingCommand('announce-urls')
     .description('Show the announce URLs of published torrents, or state others for the whole cluster')
-    .argument('[url...]', "URLs of a proxy or a floating address, which replace the instances' own and all stated before")
+    .argument(
+      '[url...]',
+      "URLs of a proxy or a floating address, which replace the instances' own and all stated before",
+    )
     .option('--clear', "Use the instances' own URLs again")
     .option('--json', 'Print one JSON object')
     .addHelpText(

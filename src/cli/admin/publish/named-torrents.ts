@@ -60,7 +60,8 @@ async function withName(text: string, client: CatalogueClient): Promise<Publishe
   const name = text.replace(/(?<=.)\/$/, '');
   const published = await Array.fromAsync(client.list({ name }, MAX_CANDIDATES + 1));
   if (published.length > 1) throw ambiguous(name, published);
-  const [torrent] = published.length > 0 ? published : await Array.fromAsync(client.list({ name, state: 'retired' }, 1));
+  const [torrent] =
+    published.length > 0 ? published : await Array.fromAsync(client.list({ name, state: 'retired' }, 1));
   return torrent;
 }
 

@@ -9,7 +9,10 @@ import { catalogueCommand } from './catalogue-options.ts';
 export function declarePublish() {
   return catalogueCommand('publish', 'paths')
     .description("Put torrents on the tracker's public page and into its feed")
-    .argument('[path...]', 'Torrent files, whose names end in .torrent, or files and folders, which your peer then seeds')
+    .argument(
+      '[path...]',
+      'Torrent files, whose names end in .torrent, or files and folders, which your peer then seeds',
+    )
     .option('--web-seed <url>', 'URL of a web server that has the files too; may be repeated', webSeeds)
     .option('--comment <text>', 'Comment for the torrents that this command makes')
     .option('--passkey-file <file>', 'For a private tracker: file with the passkey with which your peer seeds')

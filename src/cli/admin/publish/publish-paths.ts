@@ -60,7 +60,9 @@ export async function publishPaths(
   try {
     peer = sources.size > 0 ? await SeedingPeer.open(publishing, command) : undefined;
     const publish = async (path: string) =>
-      sources.has(path) ? await peer!.publish(path) : await client.publish(await readTorrentFile(path), { wait: false });
+      sources.has(path)
+        ? await peer!.publish(path)
+        : await client.publish(await readTorrentFile(path), { wait: false });
     const { published, failure } = await publishEach(paths, publish, publishing);
     if (published.size > 0) await requireEverywhere(client);
     if (failure) throw failure;
@@ -74,7 +76,10 @@ export async function publishPaths(
     await (options.replace ? replaceNamesakes(releases, publishing) : tellOfNamesakes(seeded, releases, publishing));
   } catch (error) {
     if (!stop.signal.aborted) throw error;
-    throw new CommandError('INTERRUPTED', 'interrupted; what is listed above stays published. Repeat this command to finish');
+    throw new CommandError(
+      'INTERRUPTED',
+      'interrupted; what is listed above stays published. Repeat this command to finish',
+    );
   } finally {
     await peer?.close();
     view.close();

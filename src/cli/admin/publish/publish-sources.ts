@@ -19,7 +19,11 @@ import { hasTorrentName } from './torrent-file.ts';
  * @param paths absolute
  * @throws {CommanderError}; {CommandError} OWN_DATA; as `requireFields`
  */
-export function sourcesAmong(paths: readonly string[], options: PublishOptions, command: CommandUnknownOpts): Set<string> {
+export function sourcesAmong(
+  paths: readonly string[],
+  options: PublishOptions,
+  command: CommandUnknownOpts,
+): Set<string> {
   const sources = new Set(paths.filter(isSource));
   const torrent = paths.find((path) => hasTorrentName(path) && !sources.has(path));
   const field = ['--web-seed', '--comment'].find(isTyped);
@@ -50,5 +54,8 @@ function refuseSecret(secret: string, sources: ReadonlySet<string>): void {
   const real = realFolder(secret);
   const source = sources.values().find((path) => pathInside(realFolder(path), real) !== undefined);
   if (source === undefined) return;
-  throw new CommandError('OWN_DATA', `publishing ${shownPath(source)} would expose ${secret}; keep that file elsewhere`);
+  throw new CommandError(
+    'OWN_DATA',
+    `publishing ${shownPath(source)} would expose ${secret}; keep that file elsewhere`,
+  );
 }

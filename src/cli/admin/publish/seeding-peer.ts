@@ -8,7 +8,6 @@ import type { Publication } from '../../../api/publishing/catalogue-control.ts';
 import { PathPublisher } from '../../../api/publishing/path-publisher.ts';
 import { type SeedingRules, seedingRules } from '../../../api/publishing/seeding-rules.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
-import { readUserText } from '../../../runtime/files/user-text.ts';
 import type { SharedContent } from '../../../sharing/base/peer-control.ts';
 import { CommandError } from '../../command-error.ts';
 import { isTyped, variableFor } from '../../options/configuration.ts';
@@ -19,6 +18,7 @@ import { LeftOutFiles } from '../../peer/send/left-out-files.ts';
 import { choicesFor } from '../../peer/share/included-paths.ts';
 import type { TransferView } from '../../peer/view/transfer-view.ts';
 import { START_ENVIRONMENT } from '../../start-environment.ts';
+import { readListFile } from '../list-file.ts';
 import type { PublishOptions } from './publish-options.ts';
 import { StoredSeedingNotes } from './seeding-notes.ts';
 import { errorAbout } from './torrent-file.ts';
@@ -47,7 +47,11 @@ export class SeedingPeer {
       (await findPeer(data)) ?? (await backgroundPeer({ ...options, signal }, startSettings(command, options), view));
     const notes = new StoredSeedingNotes(data);
     try {
-      return new SeedingPeer(publishing, running, await PathPublisher.open({ client, peer: running.peer, rules, notes }));
+      return new SeedingPeer(
+        publishing,
+        running,
+        await PathPublisher.open({ client, peer: running.peer, rules, notes }),
+      );
     } catch (error) {
       await running.peer.close();
       throw error;
@@ -87,11 +91,12 @@ export class SeedingPeer {
 }
 
 async function rulesOf({ client, options: { passkeyFile } }: Publishing): Promise<SeedingRules> {
-  const { announceUrls } = await client.cluster();
+  const passkey = passkeyFile === undefined ? undefined : (await readListFile(passkeyFile)).trim();
   try {
-    return seedingRules(announceUrls, passkeyFile === undefined ? undefined : readUserText(passkeyFile).text.trim());
+    return await seedingRules(client, passkey);
   } catch (error) {
-    if (codeOf(error) !== 'NEEDS_PASSKEY') throw errorAbout(passkeyFile!, error as Error);
+    if (codeOf(error) === 'BAD_PASSKEY') throw errorAbout(passkeyFile!, error as Error);
+    if (codeOf(error) !== 'NEEDS_PASSKEY') throw error;
     const advice = 'make one with `swarmkeeper users add NAME`, save it in a file, and add --passkey-file FILE';
     throw new CommandError('NEEDS_PASSKEY', `${(error as Error).message}; ${advice}`);
   }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CatalogueClient } from '../../../api/publishing/catalogue-client.ts';
-import { type ContentDetail, ContentDetailSchema } from '../../../api/schemas.ts';
+import { CallerSchema, type ContentDetail, ContentDetailSchema } from '../../../api/schemas.ts';
 import { withoutBrackets } from '../../../net/address.ts';
 import { isOwnAddress } from '../../../net/address-kind.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
@@ -19,8 +19,6 @@ export interface Release {
   readonly name: string;
 }
 
-type OwnPeer = Omit<ThisMachine, 'has'>;
-
 /**
  * `--wait-for`. It polls only a few torrents at a time, however long the list is.
  * @param port of this machine's peer, if that may seed them
@@ -33,9 +31,9 @@ export async function waitForSeeders(
   { client, options, view, signal }: Publishing,
 ): Promise<void> {
   const endMs = performance.now() + (options.timeout ?? Number.POSITIVE_INFINITY);
-  const own = { port, isDirect: await isDirect(client) };
+  const own = await thisMachine(client, port);
   const lacking: string[] = [];
-  view.hint(`Waiting until ${counted(wanted, 'other machine')} can seed.`);
+  view.hint(`Waiting for ${counted(wanted, 'other machine')} to seed.`);
   await forEachAtOnce(releases, REQUESTS_AT_ONCE, async ({ sha1, name }) => {
     signal.throwIfAborted();
     let machines = await otherMachines(client, sha1, own);
@@ -53,22 +51,22 @@ export async function waitForSeeders(
   throw new CommandError('TIMED_OUT', `${problem}. Everything stays published; repeat this command to wait longer`);
 }
 
-/** Returns whether all announce URLs lead straight to an instance. */
-async function isDirect(client: CatalogueClient): Promise<boolean> {
+async function thisMachine(client: CatalogueClient, port: number | undefined): Promise<ThisMachine> {
   const { announceUrls, members } = await client.cluster();
-  const addresses = new Set(members.map(({ address }) => address));
-  return announceUrls.every((url) => addresses.has(withoutBrackets(URL.parse(url)?.hostname ?? '')));
+  const { address: seenAs } = await client.ask('caller', CallerSchema);
+  const instances = new Set(members.map(({ address }) => address));
+  const isDirect = announceUrls.every((url) => instances.has(withoutBrackets(URL.parse(url)?.hostname ?? '')));
+  return { has: (host) => host === seenAs || isOwnAddress(host), port, isDirect };
 }
 
-async function otherMachines(client: CatalogueClient, sha1: string, own: OwnPeer): Promise<number> {
+async function otherMachines(client: CatalogueClient, sha1: string, own: ThisMachine): Promise<number> {
   const seeders: Seeder[] = [];
   let page = await peersOf(client, sha1);
-  const seenAs = page?.clientAddress;
   while (page) {
     seeders.push(...page.peers.filter(({ left }) => left === 0));
     page = page.next === null ? undefined : await peersOf(client, sha1, page.next);
   }
-  return countOtherMachines(seeders, { ...own, has: (host) => host === seenAs || isOwnAddress(host) });
+  return countOtherMachines(seeders, own);
 }
 
 /** Returns undefined while no peer has announced it. */

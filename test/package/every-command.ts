@@ -169,6 +169,9 @@ async function controlPeer(user: User): Promise<void> {
   assert.match(await user.tell('list'), /^film +paused /m);
   await user.tell('resume', 'film');
   await user.tell('remove', 'film');
+  const data = ['--data', user.path('peers')];
+  assert.match(await user.ask('publish', user.path('from/film'), ...data), /^film .* published$/m);
+  assert.match(await user.ask('retire', 'film', ...data), /no longer seeds film/);
   writeFileSync(user.path('from/answer'), FILM);
   const sender = user.startAsPeer('send', user.path('from/answer'), '--to', 'all');
   await user.tell('accept', String((await eventOf(peer, 'offer')).code), '-o', user.path('in'));
@@ -188,6 +191,7 @@ async function administerTracker(user: User, api: TrackerApi): Promise<void> {
   await user.ask('site', '--upload-factor', '2');
   await user.ask('users', 'add', 'ann');
   await user.ask('members');
+  assert.match(await user.ask('announce-urls'), /^udp:/);
 }
 
 /** The log of a restored instance lacks the entries of the backup, so every instance that joins needs a snapshot. */

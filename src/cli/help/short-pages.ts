@@ -154,7 +154,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--comment': 'Text for the torrent',
       '--wait-for': 'Wait until this many other machines seed it',
       '--timeout': 'Fail if that takes longer, such as 2h',
-      '--replace': 'Then retire earlier releases of the same name',
+      '--replace': 'Then retire other torrents of the same name',
       '--passkey-file': 'For a private tracker: the passkey to seed with',
       '--from-file': 'Read more paths from it, one per line',
       '--exclude': 'Leave out what matches, such as "*.tmp"',

@@ -29,12 +29,18 @@ test('bad files are named and the others are published; an ambiguous name retire
   assert.equal(refused.events('error')[0].code, 'AMBIGUOUS_NAME');
   assert.equal(refused.stderr.match(/^ {2}\w{40} {2}\d{4}-/gm)?.length, 2);
   const retired = succeeded(await user.change('retire', 'a', good[1])).events('retired');
-  assert.deepEqual(retired.map(({ wasRetired }) => wasRetired), [false, false]);
+  assert.deepEqual(
+    retired.map(({ wasRetired }) => wasRetired),
+    [false, false],
+  );
   assert.equal(succeeded(await user.change('retire', 'a')).events('retired')[0].wasRetired, true);
 
   assert.match((await user.ask('contents', '--sort', 'downloads')).stdout, /^NAME .* RECENT\ntwin +1 B .*\n$/);
   const listed = (await user.ask('contents', '--retired', '--sort', 'name', '--json')).events();
-  assert.deepEqual(listed.map(({ name }) => name), ['a', 'twin']);
+  assert.deepEqual(
+    listed.map(({ name }) => name),
+    ['a', 'twin'],
+  );
   assert.match((await user.ask('contents', '--daily-downloads')).stdout, /day,sha1,name,downloads\n$/);
 
   const proxy = 'https://tracker.example.org/announce';
@@ -73,14 +79,20 @@ test('the peer seeds a folder despite an allow-list, also after a restart, and u
   const lonely = await user.change('publish', user.path('nightly'), '--wait-for', '1', '--timeout', '1s', '--replace');
   assert.deepEqual([lonely.events('error')[0].code, lonely.events('retired')], ['TIMED_OUT', []]);
   const second = await publish('--replace');
-  assert.deepEqual(second.events('retired').map((each) => each.sha1), [sha1]);
+  assert.deepEqual(
+    second.events('retired').map((each) => each.sha1),
+    [sha1],
+  );
   assert.equal(await seedersOf(second.events('torrent')[0].sha1), 1);
 
   // What the user has shared is not `retire`'s to remove.
   succeeded(await user.tell('share', user.write('own'), '--background'));
   assert.match(succeeded(await user.change('publish', user.path('own'))).stderr, /without the announce URLs/);
   assert.match(succeeded(await user.change('retire', 'nightly', 'own')).stderr, /`swarmkeeper remove \w{40} /);
-  assert.deepEqual((await user.tell('list', '--json')).events().map(({ name }) => name), ['own']);
+  assert.deepEqual(
+    (await user.tell('list', '--json')).events().map(({ name }) => name),
+    ['own'],
+  );
   assert.ok(existsSync(user.path('nightly/image')));
 });
 
@@ -99,7 +111,10 @@ test('a private tracker gets a private torrent without the passkey of its seeder
     publish('--passkey-file', user.write('wrong', 'a'.repeat(32))),
     publish('--passkey-file', user.write('film/key', seeder)),
   ]);
-  assert.deepEqual(refusals.map(({ events }) => events('error')[0].code), ['NEEDS_PASSKEY', 'BAD_PASSKEY', 'OWN_DATA']);
+  assert.deepEqual(
+    refusals.map(({ events }) => events('error')[0].code),
+    ['NEEDS_PASSKEY', 'BAD_PASSKEY', 'OWN_DATA'],
+  );
   assert.ok(!existsSync(user.path('peer')));
 
   const published = succeeded(await publish('--passkey-file', user.write('key', `${seeder}\n`), '--exclude', 'key'));

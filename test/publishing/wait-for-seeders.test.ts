@@ -5,7 +5,9 @@ import { temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { Lan, missingForLan } from '../network/lan.ts';
 import { Terminals } from '../network/terminals.ts';
 
-test('--wait-for counts another machine, once, and not this one', { skip: otherUserMissing || missingForLan() }, async () => {
+test('--wait-for counts another machine, once, and not this one', {
+  skip: otherUserMissing || missingForLan(),
+}, async () => {
   await using folder = await temporaryFolder();
   await using lan = await Lan.open(['one', 'two']);
   await using machines = new Terminals(folder.path, lan);

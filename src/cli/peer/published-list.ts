@@ -49,19 +49,20 @@ function printTable(torrents: readonly PublishedTorrent[]): void {
   const room = tableRoom();
   const called = ({ name, sha1 }: PublishedTorrent) =>
     byName.get(name)?.length === 1 && canBeCopied(name, room) ? name : `${name}  ${sha1}`;
+  const hasRetired = torrents.some(({ retiredAt }) => retiredAt !== null);
   const retired: Column<PublishedTorrent> = {
     title: 'RETIRED',
     align: 'right',
-    cell: ({ retiredAt }) => (retiredAt === null ? '-' : localMinute(retiredAt)),
+    cell: ({ retiredAt }) => (retiredAt === null ? '' : localMinute(retiredAt)),
   };
   const columns: Column<PublishedTorrent>[] = [
     { title: 'NAME', align: 'left', cell: called },
     { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size) },
-    { title: 'PUBLISHED', align: 'right', cell: ({ publishedAt }) => localMinute(publishedAt) },
+    { title: 'PUBLISHED', align: 'right', cell: ({ publishedAt }) => localMinute(publishedAt), isSpare: hasRetired },
     { title: 'SEEDERS', align: 'right', cell: ({ seeders }) => String(seeders) },
     { title: 'DOWNLOADS', align: 'right', cell: ({ downloads }) => String(downloads) },
     { title: 'RECENT', align: 'right', cell: ({ recentDownloads }) => String(recentDownloads) },
-    ...(torrents.some(({ retiredAt }) => retiredAt !== null) ? [retired] : []),
+    ...(hasRetired ? [retired] : []),
     { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1, isSpare: true },
   ];
   for (const line of tableLines(columns, torrents, room)) printLine(line);

@@ -1,15 +1,14 @@
-import { needPasskey, PASSKEY } from '../../api/torrent-command.ts';
+import { needPasskey, PASSKEY, torrentCommand } from '../../api/torrent-command.ts';
 
 /** Returns the lines that show a cluster's announce URLs, ready to copy into a client or a shell. */
 export function announceLines(announceUrls: readonly string[]): string[] {
   if (announceUrls.length === 0) return [];
-  const isPrivate = needPasskey(announceUrls);
   const passkey = `Replace ${PASSKEY} with a user's passkey; \`swarmkeeper users add NAME\` makes one.`;
   return [
     'Announce URLs of the cluster:',
     ...announceUrls.map((url) => `  ${url}`),
-    ...(isPrivate ? [passkey] : []),
+    ...(needPasskey(announceUrls) ? [passkey] : []),
     'To publish a file with all of them:',
-    `  swarmkeeper publish FILE${isPrivate ? ' --passkey-file PASSKEY-FILE' : ''}`,
+    `  ${torrentCommand(announceUrls)}`,
   ];
 }

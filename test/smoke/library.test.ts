@@ -6,8 +6,8 @@ import * as library from '../../src/index.ts';
 
 const DOCS = join(import.meta.dirname, '../../docs');
 
-test('the library exports three functions', () => {
-  assert.deepEqual(Object.keys(library), ['connectPeer', 'openPeer', 'startTracker']);
+test('the library exports four functions', () => {
+  assert.deepEqual(Object.keys(library), ['connectPeer', 'openCatalogue', 'openPeer', 'startTracker']);
 });
 
 test("the examples on the library's page are the files that test/package/library.test.ts runs", () => {

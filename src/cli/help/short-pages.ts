@@ -126,7 +126,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     examples: [
       ['contents', 'everything in this network'],
       ['contents --tracker 192.0.2.1', 'only what this tracker knows'],
-      ['contents --sort downloads', 'published torrents, most wanted first'],
+      ['contents --sort downloads', 'published torrents, by downloads'],
     ],
     options: {
       '--published': 'List the published torrents, with their downloads',

@@ -115,6 +115,16 @@ test('each command does its job', async (t) => {
       await tell('remove', 'lesson', '--delete-files');
       assert.deepEqual([await tell('list', '--json'), await readdir(stage.path('in'))], ['', []]);
     },
+    async publish() {
+      const published = await ask('publish', stage.path('answer.txt'), '--data', stage.path('peer'));
+      assert.match(published, /^answer\.txt .* published$/m);
+    },
+    async retire() {
+      assert.match(await ask('retire', 'answer.txt', '--data', stage.path('peer')), /no longer seeds answer\.txt/);
+    },
+    async 'announce-urls'() {
+      assert.equal((await ask('announce-urls')).match(/^http:.*\/announce$/gm)?.length, 3);
+    },
     async stop() {
       const status = JSON.parse(await ask('status', '--json', '--data', stage.path('peer')));
       assert.deepEqual([status.peer.pid, status.members.length > 0], [peer.pid, true]);

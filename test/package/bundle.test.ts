@@ -117,7 +117,9 @@ test('a stack trace points to readable lines of the bundle, and with source maps
 test('every bundled library comes with its licence', () => {
   const licences = read('dist/LICENSES.txt');
   const sources = globSync('dist/*/*.js.map', { cwd: copy.path }).flatMap((map) => JSON.parse(read(map)).sources);
-  const names = new Set(sources.flatMap((path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []));
+  // What a library has built into its own `dist` is a part of that library.
+  const library = /.*(?<!\/dist\/)node_modules\/((?:@[^/]+\/)?[^/]+)/;
+  const names = new Set(sources.flatMap((path) => library.exec(path)?.[1] ?? []));
   assert.ok(names.has('zod'));
   for (const name of names) assert.ok(licences.includes(`=\n${name} `), name);
   assert.ok(licences.includes(read('node_modules/zod/LICENSE').trim()));

@@ -104,7 +104,7 @@ function row(entry: CountedEntry, links: Links): Markup {
       <div class="about">
         <h2><bdi>${name}</bdi></h2>
         ${comment && html`<p><bdi>${comment}</bdi></p>`}
-        <p class="soft">${formatBytes(entry.size)} · ${day} · ${plural(entry.seeders, 'seeder')}</p>
+        <p class="soft">${formatBytes(entry.size)} &middot; ${day} &middot; ${plural(entry.seeders, 'seeder')}</p>
       </div>
       <div class="links">
         <a href="${links.withQuery(`${entry.sha1}.torrent`)}" aria-label="Torrent file of ${name}">Torrent file</a>

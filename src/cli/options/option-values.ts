@@ -202,7 +202,8 @@ export function listenAddresses(
 }
 
 /** The paths of an instance's API, pages, metrics and health checks, except `/` and the files in it. */
-export const OWN_PATH = /^\/(?:api|assets|contents|settings|users|metrics|healthz|readyz)(?:\/|$)/;
+export const OWN_PATH =
+  /^\/(?:api|assets|contents|settings|users|metrics|healthz|readyz)(?:\/|$)|^\/(?:published|sign-in|torrents(?:\/feed\.xml|\/changes\.json)?)\/?$/;
 
 /** Returns the path with a slash at its start. */
 export function statsPath(value: string): string {

@@ -52,7 +52,18 @@ const LAYERS = {
     'pieces|hashing|reading|reuse|create-torrent',
     'writing|pool-work',
   ],
-  sharing: ['base', 'machines', 'versions', 'urls|update', 'entries', 'follow', 'paths', 'send', 'classroom', 'items'],
+  sharing: [
+    'base',
+    'machines',
+    'versions',
+    'urls|update',
+    'entries',
+    'feeds|follow',
+    'paths',
+    'send',
+    'classroom',
+    'items',
+  ],
   cli: ['terminal', 'options', 'tracker-client|processes', 'instance|peer', 'admin|service'],
 };
 

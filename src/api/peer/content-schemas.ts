@@ -11,6 +11,7 @@ import {
   MAX_TEXT,
   NotCopiedSchema,
   newFolder,
+  ProxiesSchema,
   StallSchema,
   text,
 } from './field-schemas.ts';
@@ -235,6 +236,10 @@ export const PeerContentSchema = z
         'Only if it was sent privately, but has files that are public anyway: the shared folder that has them',
     }),
     web: WebSchema.optional(),
+    feed: z
+      .object({ id: z.string(), isRetired: z.boolean() })
+      .optional()
+      .meta({ description: 'Only if a feed lists it, or has retired it' }),
     webSeeds: z.array(WebSeedSchema).optional().meta({
       description:
         'The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`',
@@ -321,12 +326,7 @@ export const AddContentSchema = z.strictObject({
   headers: z.record(z.string().max(MAX_TEXT), z.string().max(MAX_TEXT)).optional().meta({
     description: 'For a URL: request headers, such as Authorization. They do not follow a redirect to another origin',
   }),
-  proxies: z
-    .partialRecord(z.enum(['http_proxy', 'https_proxy', 'all_proxy', 'no_proxy']), text)
-    .optional()
-    .meta({
-      description: "For a URL: proxy variables in place of the peer's own. Only the peer's own user may give them",
-    }),
+  proxies: ProxiesSchema,
   share: z.boolean().optional().meta({
     description:
       'For the URL of a file: ask neighbours for it, and serve it to them. Otherwise they learn nothing of it',

@@ -20,6 +20,13 @@ export const newFolder = text
   .optional()
   .meta({ description: "Download folder, an absolute path; by default the peer's download folder" });
 
+export const ProxiesSchema = z
+  .partialRecord(z.enum(['http_proxy', 'https_proxy', 'all_proxy', 'no_proxy']), text)
+  .optional()
+  .meta({
+    description: "For a URL: proxy variables in place of the peer's own. Only the peer's own user may give them",
+  });
+
 export const StallSchema = z
   .object({
     code: z

@@ -14,6 +14,7 @@ import { clusterContentsRoutes } from './cluster-contents-routes.ts';
 import { contentRoutes } from './content-routes.ts';
 import { downloadFolderRoutes } from './download-folder-routes.ts';
 import { EventStreams } from './event-stream.ts';
+import { feedRoutes } from './feeds/feed-routes.ts';
 import { fileDataRoutes } from './file-data-routes.ts';
 import { followingRoutes } from './follow/following-routes.ts';
 import { linkRoutes } from './links/link-routes.ts';
@@ -102,6 +103,7 @@ export async function buildPeerApp(
   await app.register(shareRoutes(service));
   await app.register(previewRoutes(service));
   await app.register(followingRoutes(peer, service));
+  await app.register(feedRoutes(peer, service));
   await app.register(linkRoutes(peer, service, links));
   await app.register(offerRoutes(peer, service));
   await app.register(handInRoutes(peer, service));

@@ -18,7 +18,7 @@ const USER_AGENT = 'Swarmkeeper';
 const ATTEMPT_MS = 2_000;
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 /** A public address that is reserved for documentation (RFC 5737). It is only compared, never contacted. */
-const ANYWHERE = '192.0.2.0';
+export const ANYWHERE = '192.0.2.0';
 
 export interface HttpTarget {
   readonly url: URL;
@@ -84,6 +84,8 @@ export interface HttpReply {
   readonly response: IncomingMessage;
   /** Where the redirects led. */
   readonly target: HttpTarget;
+  /** The IP address of the server that has replied; undefined if only a proxy knows it. */
+  readonly address: string | undefined;
   /** The headers of these redirects, in order. */
   readonly redirects: readonly IncomingHttpHeaders[];
 }
@@ -108,7 +110,7 @@ export async function httpRequest(first: HttpTarget, request: HttpRequest): Prom
     const status = response.statusCode ?? 0;
     const { location } = response.headers;
     if (!maxRedirects || !REDIRECTS.has(status) || location === undefined)
-      return { status, response, target, redirects };
+      return { status, response, target, address, redirects };
     // Without an address, the next host is checked as if the internet had named it.
     const redirectedBy = address ?? ANYWHERE;
     // Reading a body that has arrived keeps the connection. Any other may be endless.

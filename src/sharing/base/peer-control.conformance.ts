@@ -498,6 +498,32 @@ export function peerControlConformance(
       await assert.rejects(peer.get(url), { code: 'CANNOT_FETCH' });
     });
 
+    test('follows, pauses, resumes and removes a feed', async () => {
+      const sha1 = await seeded('release.bin');
+      await mkdir(path('torrents'));
+      await writeFile(path('torrents/release.torrent'), await seeder.torrent(sha1));
+      const source = relative('.', path('torrents'));
+      const { id, ...first } = await peer.followFeed(source, { folder: path('seeded') });
+      assert.deepEqual([first.source, first.kind, first.state], [path('torrents'), 'folder', 'following']);
+      await waitFor('the release', async () =>
+        (await peer.list()).some((each) => each.feed && each.state === 'seeding'),
+      );
+      assert.deepEqual((await peer.status(sha1)).feed, { id, isRetired: false });
+      const states = async () => (await peer.feeds()).map(({ state, counts }) => [state, counts.added]);
+      await peer.pauseFeed(id);
+      assert.deepEqual(await states(), [['paused', 1]]);
+      await peer.resumeFeed(id);
+      assert.deepEqual(await states(), [['following', 1]]);
+      await peer.removeFeed(id);
+      assert.deepEqual(await states(), []);
+      assert.equal((await peer.status(sha1)).feed, undefined);
+      await peer.remove(sha1);
+      for (const method of ['pauseFeed', 'resumeFeed', 'removeFeed'] as const) {
+        for (const unknown of [id, '../..']) await assert.rejects(peer[method](unknown), { code: 'NOT_FOUND' });
+      }
+      await assert.rejects(peer.followFeed(path('missing')), { code: 'BAD_FEED' });
+    });
+
     test('refuses with the same codes', async () => {
       for (const sha1 of [UNKNOWN, 'nonsense/../..']) {
         for (const method of ['status', 'pause', 'resume', 'files', 'torrent', 'remove'] as const) {

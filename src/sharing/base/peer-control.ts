@@ -70,6 +70,19 @@ export interface PeerControl extends AsyncDisposable {
    * Lists the machines that follow a content that is shared here, with the version that each of them claims to have.
    */
   followers(sha1: string): Promise<FollowerStatus[]>;
+  /**
+   * Downloads and seeds what a feed lists, now and later. Resolves after the first reading, or rejects with BAD_FEED.
+   * Another call for the same source and folder changes its options, and resumes it.
+   * @param source the URL of an RSS or Atom feed, or a folder of torrent files
+   */
+  followFeed(source: string, options?: FeedOptions): Promise<FeedStatus>;
+  feeds(): Promise<FeedStatus[]>;
+  /** Stops reading a feed, and adding or removing its torrents. Its downloads continue. */
+  pauseFeed(id: string): Promise<void>;
+  /** Also reads the feed now, and tries its failed torrents again. */
+  resumeFeed(id: string): Promise<void>;
+  /** Its downloads and their files stay. */
+  removeFeed(id: string): Promise<void>;
   /** Calls the listener with each later event. Returns a function that removes it. */
   on(listener: (event: PeerEvent) => void): () => void;
   /** Stops a peer of this process, or disconnects from one that runs in another. May be called more than once. */
@@ -189,6 +202,54 @@ export interface ContentStatus {
   readonly delivery?: DeliverySummary | undefined;
   /** Only for a file from a web server. */
   readonly web?: WebStatus | undefined;
+  /** Only if a feed lists it, or has retired it. */
+  readonly feed?: { readonly id: string; readonly isRetired: boolean } | undefined;
+}
+
+export interface FeedOptions {
+  /** Default: the download folder of the peer. */
+  readonly folder?: string | undefined;
+  /**
+   * Removes the releases that their publisher retires, and deletes the unchanged files that were downloaded for this
+   * feed. It needs the feed of a Swarmkeeper tracker.
+   */
+  readonly removeRetired?: boolean | undefined;
+  /** Cancels the first reading. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Times are Unix time in milliseconds. */
+export interface FeedStatus {
+  readonly id: string;
+  /** Its folder, or its URL without passkey, password and query. */
+  readonly source: string;
+  /** `catalogue`: the feed of a Swarmkeeper tracker. `site`: any other RSS or Atom feed. */
+  readonly kind: 'catalogue' | 'site' | 'folder';
+  /** The download folder. */
+  readonly folder: string;
+  readonly removesRetired: boolean;
+  readonly state: 'following' | 'failing' | 'paused';
+  /** Why the last reading failed. The peer keeps trying. */
+  readonly problem: string | null;
+  /** The last successful reading since the peer started. */
+  readonly lastRead: number | null;
+  /** Torrents. The `added` and the `retired` ones are in the peer's list. */
+  readonly counts: Readonly<Record<'added' | 'waiting' | 'failed' | 'retired', number>>;
+  /** The first 100. */
+  readonly failures: FeedFailure[];
+  /** The first 100 absolute paths that removals of retired releases have left, such as edited files. */
+  readonly kept: string[];
+}
+
+/** A torrent of a feed that could not be added or removed. */
+export interface FeedFailure {
+  /** Its title, its file name or its sha1. */
+  readonly name: string;
+  readonly sha1: string | null;
+  /** Continues a sentence after the name. */
+  readonly problem: string;
+  /** null if another attempt would not help. */
+  readonly nextTry: number | null;
 }
 
 /** As the sender of the hand-in claims. */

@@ -32,6 +32,10 @@ export function unknownContent(sha1: string): PeerError {
   return new PeerError('NOT_FOUND', `this peer does not have the content ${sha1}`);
 }
 
+export function unknownFeed(id: string): PeerError {
+  return new PeerError('NOT_FOUND', `this peer does not follow the feed ${id}`);
+}
+
 /** @param subject what was awaited, such as the name of a content */
 export function timedOut(subject: string, timeoutMs: number, reason: string): PeerError {
   return new PeerError('TIMED_OUT', `${subject} made no progress for ${timeoutMs / 1_000} s: ${reason}`);

@@ -11,6 +11,7 @@ import type {
   ContentHandle,
   ContentStatus,
   Delivery,
+  FeedStatus,
   FileStatus,
   FollowerStatus,
   FollowingStatus,
@@ -33,6 +34,7 @@ import { modeFrom } from '../send/deliveries/delivery-request.ts';
 import type { TryOptions } from '../send/deliveries/delivery-tries.ts';
 import { delivery } from '../send/deliveries/delivery-wait.ts';
 import { AwaitedNames } from './get/awaited-names.ts';
+import { type FeedNotice, type LocalFeedOptions, PeerFeeds } from './get/peer-feeds.ts';
 import type { LocalGetOptions, TorrentBytes } from './get/start-download.ts';
 import { isWebUrl } from './get/torrent-path.ts';
 import { type Asked, UserMemory, type UserMemoryOptions } from './get/user-memory.ts';
@@ -48,7 +50,7 @@ import { rowsOf, rowsToRemove } from './status/entry-rows.ts';
 import { StatusList, type StatusWatch } from './status/status-list.ts';
 
 /** Notices about trackers, clusters and the network. */
-export type { LocalGetOptions, PeerNotice, StatusWatch, TorrentBytes };
+export type { FeedNotice, LocalGetOptions, PeerNotice, StatusWatch, TorrentBytes };
 
 export interface LocalPeerOptions extends WebDownloadsOptions {
   /** The cluster's key. Machines that have the same accept each other's offers without asking. */
@@ -75,6 +77,7 @@ export class LocalPeer implements PeerControl {
   readonly deliveries: Deliveries;
   readonly classroom: Classroom;
   readonly awaited: AwaitedNames;
+  readonly #feeds: PeerFeeds;
   readonly #memory: UserMemory | undefined;
   readonly #peer: Peer;
   readonly #options: LocalPeerOptions;
@@ -93,7 +96,19 @@ export class LocalPeer implements PeerControl {
     this.#scope = peer.scope.child();
     this.deliveries = new Deliveries(peer, options);
     this.classroom = new Classroom(peer, this.deliveries);
-    this.#statuses = new StatusList(peer, this.deliveries, () => this.#web);
+    const forFeeds = {
+      exclusively: this.#exclusively,
+      status: (sha1: string) => this.#statuses.get(sha1),
+      planRemoval: (sha1: string) => this.planRemoval(sha1),
+      remove: (sha1: string) => this.remove(sha1, { deleteFiles: true }),
+    };
+    this.#feeds = new PeerFeeds(peer, { ...options, ...forFeeds }, this.#scope);
+    this.#statuses = new StatusList(
+      peer,
+      this.deliveries,
+      () => this.#web,
+      (sha1) => this.#feeds.feedOf(sha1),
+    );
     this.awaited = new AwaitedNames(this, peer.paths.entries, this.#scope);
     this.#memory =
       options.user && new UserMemory(options.user, peer.paths.entries, () => this.watchStatuses(), this.#scope);
@@ -110,6 +125,7 @@ export class LocalPeer implements PeerControl {
       const { migrateChoices } = await import('./share/migrations/stored-choices.ts');
       for (const entry of entries) await migrateChoices(entry, this.#peer, this.#userFolder);
     }
+    await this.#feeds.restore();
   }
 
   async share(path: string, options: ShareOptions & TryOptions = {}): Promise<SharedContent> {
@@ -168,6 +184,7 @@ export class LocalPeer implements PeerControl {
     const start = () => startDownload(this.#peer, { ...request, take, scope: this.#scope });
     const { isKnown, ...started } = await (this.#memory?.request(start) ?? start());
     const { sha1, warnings } = started;
+    await this.#feeds.askedByUser(sha1);
     warnings.push(...takeoverWarnings);
     if (isKnown && files) {
       if (this.#peer.contents.get(sha1)?.download) await this.content(sha1).alsoWant(files);
@@ -277,6 +294,26 @@ export class LocalPeer implements PeerControl {
     return this.followersOf(following?.role === 'watch' ? following.key : version?.isOwn ? version.key : null);
   }
 
+  followFeed(source: string, options: LocalFeedOptions = {}): Promise<FeedStatus> {
+    return this.#feeds.follow(source, options);
+  }
+
+  async feeds(): Promise<FeedStatus[]> {
+    return this.#feeds.all;
+  }
+
+  async pauseFeed(id: string): Promise<void> {
+    await this.#feeds.with(id).pause(id);
+  }
+
+  async resumeFeed(id: string): Promise<void> {
+    await this.#feeds.with(id).resume(id);
+  }
+
+  async removeFeed(id: string): Promise<void> {
+    await this.#feeds.with(id).remove(id);
+  }
+
   on(listener: (event: PeerEvent) => void): () => void {
     return this.#events.on(listener);
   }
@@ -384,6 +421,11 @@ export class LocalPeer implements PeerControl {
     return this.#peer.on(listener);
   }
 
+  /** @returns a function that removes the listener */
+  onFeedNotice(listener: (notice: FeedNotice) => void): () => void {
+    return this.#feeds.notices.on(listener);
+  }
+
   /** Resolves once a tracker of the cluster has answered. @throws {TrackerError} NO_TRACKER; the peer keeps looking */
   async locateTracker(): Promise<void> {
     await this.#peer.discovery.cluster.locate();
@@ -395,9 +437,7 @@ export class LocalPeer implements PeerControl {
    */
   async serve(options: ServiceOptions): Promise<PeerService> {
     const { PeerService } = await import('./service/peer-service.ts');
-    const memory = this.#memory;
-    const exclusively = <Result>(asked: Asked, start: () => Promise<Result>) =>
-      memory?.request(() => memory.take(asked, () => {}).then(start)) ?? start();
+    const exclusively = this.#exclusively;
     const parts = { ...this.#options, peer: this.#peer, hash: this.#hash, exclusively, scope: this.#scope };
     await this.deliveries.restore();
     this.#service = await PeerService.open({ ...parts, deliveries: this.deliveries }, options);
@@ -453,6 +493,7 @@ export class LocalPeer implements PeerControl {
       this.#signal(options.signal).throwIfAborted();
       throw error;
     });
+    await this.#feeds.askedByUser(hashed.sha1);
     return await sharedContent(this, path, hashed);
   }
 
@@ -463,6 +504,11 @@ export class LocalPeer implements PeerControl {
     };
     return delivery({ status, changes: this.deliveries.changes }, this.#scope);
   }
+
+  readonly #exclusively = <Result>(asked: Asked, start: () => Promise<Result>): Promise<Result> => {
+    const memory = this.#memory;
+    return memory?.request(() => memory.take(asked, () => {}).then(start)) ?? start();
+  };
 
   readonly #tell = (sha1: string): void => {
     if (this.#scope.isClosed) return;

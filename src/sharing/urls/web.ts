@@ -11,6 +11,7 @@ import { HttpError, TunnelError } from '../../net/http/http-error.ts';
 import { isSocks, proxyFor, routeThrough } from '../../net/http/proxy.ts';
 import { MAX_HEAD_BYTES, tidyNextReply } from '../../net/http/tidy-head.ts';
 import { NoSourceError, type SourceAddresses } from '../../net/source-addresses.ts';
+import { refusalToFetch } from '../../peer/base/named-by-strangers.ts';
 import { checkAddresses } from '../../peer/swarm/web/web-client.ts';
 import { asWebError, WebError } from '../../peer/swarm/web/web-error.ts';
 import { isUnknownToProxy, mayBeProxyFailure, proxyAdvice } from './proxy-failure.ts';
@@ -23,6 +24,8 @@ export interface WebReply {
   readonly redirects: readonly IncomingHttpHeaders[];
   /** Where they led. */
   readonly url?: URL;
+  /** See `HttpReply.address`. */
+  readonly server?: string | undefined;
   /** What to do, if a proxy may have made the reply up because it cannot or will not reach the server. */
   readonly proxyAdvice?: string | undefined;
   /** Throws if the reply breaks off. The reader owns the chunks, and may free them. */
@@ -32,6 +35,8 @@ export interface WebReply {
 export interface WebExtras {
   readonly cookies?: Cookies;
   readonly sources?: SourceAddresses;
+  /** The address of the server that has named the URL, if the user has not. It counts like a redirect from there. */
+  readonly namedBy?: string | undefined;
   /** Is called once a server or a proxy has accepted a connection. */
   readonly onConnect?: () => void;
 }
@@ -72,7 +77,7 @@ interface Request extends WebExtras {
 
 async function ask(
   address: WebAddress,
-  { headers, signal, connections, variables, cookies, sources, onConnect = () => {} }: Request,
+  { headers, signal, connections, variables, cookies, sources, namedBy, onConnect = () => {} }: Request,
 ): Promise<WebReply> {
   const { url, credentials } = withoutLogin(address);
   /** The URL of the latest request, if the variables name a proxy for it. */
@@ -93,6 +98,9 @@ async function ask(
     const literal = literalAddressOf(target.url);
     const addresses = proxy && literal ? [{ address: literal, family: 0 }] : route.addresses;
     if (target.redirectedBy !== undefined) checkAddresses(target, { addresses });
+    else if (namedBy !== undefined && addresses.some((each) => refusalToFetch(target.url, each.address, namedBy))) {
+      throw new WebError('NOT_ALLOWED', 'it is on this machine or in a private network, where the feed may not lead');
+    }
     if (address.isConfined && addresses.some((each) => isOfThisMachine(each.address))) {
       throw new WebError('NOT_ALLOWED', "it is on the peer's own machine, where only the peer's user may get files");
     }
@@ -101,8 +109,8 @@ async function ask(
   try {
     const rules = { guard, maxRedirects: MAX_REDIRECTS, parsing: PARSING, sources };
     const request = { signal, headers, credentials, cookies, onSocket, ...rules };
-    const { status, response, redirects, target } = await httpRequest({ url }, request);
-    const reply = { status, headers: response.headers, redirects, url: target.url, body: bodyOf(response) };
+    const { status, response, redirects, target, address: server } = await httpRequest({ url }, request);
+    const reply = { status, headers: response.headers, redirects, url: target.url, server, body: bodyOf(response) };
     if (!isForwarded(target.url, proxyFor(target.url, variables))) return reply;
     if (isUnknownToProxy(reply)) {
       throw new HttpError('UNREACHABLE', `cannot be reached through the proxy (HTTP status ${status})`);

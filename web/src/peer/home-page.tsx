@@ -4,6 +4,7 @@ import { Name } from '../components/text.tsx';
 import { ReceivedCard } from './classroom/hand-ins/received-card.tsx';
 import { RoomCard } from './classroom/room/room-card.tsx';
 import { DownloadsCard } from './downloads/downloads-card.tsx';
+import { FeedsCard } from './feeds/feeds-card.tsx';
 import { AwaitedCard } from './follow/awaited-card.tsx';
 import { peer } from './live/peer-live.ts';
 import { ReachBanner } from './reach.tsx';
@@ -22,6 +23,7 @@ export function HomePage() {
       <ReceivedCard />
       <RoomCard />
       <AwaitedCard />
+      <FeedsCard />
       <DownloadsCard />
     </Page>
   );

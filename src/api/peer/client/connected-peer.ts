@@ -8,12 +8,15 @@ import { Backoff } from '../../../runtime/backoff.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { absoluteSource } from '../../../sharing/base/feed-source.ts';
 import { folderChoicesOf } from '../../../sharing/base/folder-choices.ts';
 import type {
   Confirm,
   ContentHandle,
   ContentStatus,
   Delivery,
+  FeedOptions,
+  FeedStatus,
   FileStatus,
   FollowerStatus,
   GetOptions,
@@ -29,7 +32,7 @@ import type {
   SharedContent,
   ShareOptions,
 } from '../../../sharing/base/peer-control.ts';
-import { closedError, PeerError, unknownContent } from '../../../sharing/base/peer-error.ts';
+import { closedError, PeerError, unknownContent, unknownFeed } from '../../../sharing/base/peer-error.ts';
 import type { StallAfter } from '../../../sharing/base/progress-timeout.ts';
 import type { NameRequest } from '../../../sharing/items/get/awaited-names.ts';
 import { isDigestPath } from '../../../sharing/items/get/digest-text.ts';
@@ -40,6 +43,7 @@ import { ContentEvents } from '../../../sharing/items/status/content-events.ts';
 import { delivery } from '../../../sharing/send/deliveries/delivery-wait.ts';
 import { needsKeyError } from '../../../sharing/send/deliveries/needs-key.ts';
 import { HandInsSchema, type HandInsView } from '../classroom/hand-in-schemas.ts';
+import { FeedSchema, FeedsSchema } from '../feeds/feed-schemas.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
 import {
   AwaitedNameSchema,
@@ -376,6 +380,32 @@ export class ConnectedPeer implements PeerControl {
     return (await this.#json('GET', `${at(sha1)}/followers`, FollowersSchema)).followers;
   }
 
+  async followFeed(source: string, { folder, removeRetired, signal }: FeedOptions = {}): Promise<FeedStatus> {
+    const body = {
+      source: absoluteSource(source),
+      folder: folder === undefined ? undefined : resolve(folder),
+      removeRetired,
+      proxies: isWebUrl(source) ? proxyVariablesOf(process.env) : undefined,
+    };
+    return await this.#json('POST', '/feeds', FeedSchema, { body, signal, isSlow: true });
+  }
+
+  async feeds(): Promise<FeedStatus[]> {
+    return (await this.#json('GET', '/feeds', FeedsSchema)).feeds;
+  }
+
+  async pauseFeed(id: string): Promise<void> {
+    await this.#bytes('POST', `${feedAt(id)}/pause`);
+  }
+
+  async resumeFeed(id: string): Promise<void> {
+    await this.#bytes('POST', `${feedAt(id)}/resume`);
+  }
+
+  async removeFeed(id: string): Promise<void> {
+    await this.#bytes('DELETE', feedAt(id));
+  }
+
   on(listener: (event: PeerEvent) => void): () => void {
     return this.#listen(listener, undefined);
   }
@@ -462,6 +492,12 @@ export class ConnectedPeer implements PeerControl {
 function at(sha1: string): string {
   if (!/^[0-9a-f]{40}$/.test(sha1)) throw unknownContent(sha1);
   return `/contents/${sha1}`;
+}
+
+/** The same for a feed. */
+function feedAt(id: string): string {
+  if (!/^[0-9a-f]{40}$/.test(id)) throw unknownFeed(id);
+  return `/feeds/${id}`;
 }
 
 function addresses(peers: GetOptions['peers']): GetOptions['peers'] {

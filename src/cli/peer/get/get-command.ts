@@ -7,6 +7,14 @@ import { urlOptionsOf } from './url-options.ts';
 export function getCommand() {
   return declareGet().action(async (contents, options, command) => {
     const wanted = [...new Set(contents)];
+    if (options.feed !== undefined) {
+      checkFeed(wanted, options, command);
+      const { getFeed } = await import('./get-feed.ts');
+      await getFeed(options.feed, options, command);
+      return;
+    }
+    if (wanted.length === 0) command.error("error: missing required argument 'content'");
+    if (options.removeRetired) command.error('error: --remove-retired works only with --feed');
     if (options.background) refuseTimeout(command, 'leave out --background');
     if (options.follow) checkFollow(options, command);
     const forUrls = urlOptionsOf(wanted, options, command);
@@ -25,6 +33,14 @@ export function getCommand() {
     const { getToFolder } = await import('./get-to-folder.ts');
     await getToFolder(wanted, { ...options, ...forUrls }, command);
   });
+}
+
+/** @throws {CommanderError} for what does not work with --feed */
+function checkFeed(wanted: readonly string[], { feed, output }: GetOptions, command: CommandUnknownOpts): void {
+  if (feed === '') command.error('error: --feed is empty; give the URL of a feed, or a folder of torrent files');
+  if (wanted.length > 0) command.error('error: --feed takes one URL or folder, and no other content');
+  if (output === PIPE) command.error('error: --feed does not work with -o -; give -o a folder');
+  refuseTimeout(command, 'a feed never ends');
 }
 
 /** @throws {CommanderError} for what does not work with --follow */

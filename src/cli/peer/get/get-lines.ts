@@ -26,7 +26,12 @@ export function tellWaiting(line: string, name: string, folder: string, view: Tr
   view.say([line], { event: 'waiting', id, name, folder: resolve(folder) });
 }
 
-export function tellDone({ content, shortfall }: Arrival, ms: number, options: GetOptions, view: TransferView): void {
+export function tellDone(
+  { content, shortfall }: Arrival,
+  ms: number,
+  options: Pick<GetOptions, 'previous'>,
+  view: TransferView,
+): void {
   const {
     sha1,
     name,

@@ -3,13 +3,30 @@ import type { OptionsOf } from '../../options/options-of.ts';
 import { peerAddresses, peerRunningCommand } from '../peer-options.ts';
 import { timeoutOption } from '../timeout-option.ts';
 
+const NOT_FOR_FEEDS = [
+  'peer',
+  'files',
+  'sequential',
+  'overwrite',
+  'update',
+  'previous',
+  'follow',
+  'atomic',
+  'publisher',
+  'name',
+  'sha256',
+  'header',
+  'share',
+  'seed',
+];
+
 export function declareGet() {
   return peerRunningCommand('get')
     .description(
       'Download files and keep sharing them until Ctrl-C; a file from a URL only with --share. Interrupted downloads resume',
     )
     .argument(
-      '<content...>',
+      '[content...]',
       'Name as listed by `swarmkeeper contents`, info hash (sha1), magnet link, link of `share --link`, path or URL of a torrent file, or URL of any other file',
     )
     .option('-o, --output <folder>', 'Download folder; - writes a single file to the standard output, and exits', '.')
@@ -63,6 +80,16 @@ export function declareGet() {
       '--share',
       'For the URL of a file: copy it from neighbours that have its SHA-256, and share it with everybody in the network',
     )
+    .addOption(
+      new Option(
+        '--feed <url-or-folder>',
+        'Download and seed all that an RSS or Atom feed lists, or a folder of torrent files, and keep following it',
+      ).conflicts(NOT_FOR_FEEDS),
+    )
+    .option(
+      '--remove-retired',
+      'With the --feed of a Swarmkeeper tracker: remove retired releases, and delete the unchanged files that were downloaded for it',
+    )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
     .addOption(
       new Option(
@@ -73,7 +100,7 @@ export function declareGet() {
     .addOption(timeoutOption())
     .addHelpText(
       'after',
-      '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed\n  swarmkeeper get lesson --follow\n  swarmkeeper get https://example.org/model.bin --sha256 SHA256SUMS\n  swarmkeeper get backup.tar -o - | tar x',
+      '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed\n  swarmkeeper get lesson --follow\n  swarmkeeper get https://example.org/model.bin --sha256 SHA256SUMS\n  swarmkeeper get --feed http://tracker.example.org:6969/torrents/feed.xml -o seeds --background\n  swarmkeeper get backup.tar -o - | tar x',
     );
 }
 

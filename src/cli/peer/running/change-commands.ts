@@ -22,17 +22,19 @@ import { allOrReport, printFailure } from '../all-or-report.ts';
 import { namesOf } from '../send/delivery-lines.ts';
 import { inTheWayLines } from '../view/in-the-way-lines.ts';
 import { chosenEntries } from './chosen-entries.ts';
+import { changeFeed, type FeedChange, feedNamed } from './chosen-feeds.ts';
 import { finishedContents } from './finished-contents.ts';
 import type { WhichPeer } from './peer-data.ts';
 import { stillPaused } from './still-paused.ts';
 import { runningPeerCommand, withRunningPeer } from './with-running-peer.ts';
 
-const CONTENT = 'Name or path of a file or folder, or its info hash or ID from `swarmkeeper list`';
+const CONTENT = 'Name or path of a file or folder, URL of a feed, or an info hash or ID from `swarmkeeper list`';
 
 interface ChangeOptions extends WhichPeer {
   readonly json?: boolean | undefined;
   readonly all?: boolean | undefined;
   readonly finished?: boolean | undefined;
+  readonly deleteFiles?: boolean | undefined;
 }
 
 /** What a change has done: a text for people, and an event with further fields for programs. */
@@ -84,8 +86,9 @@ export function removeCommand() {
     )
     .option('--delete-files', 'Also delete the files that the peer downloaded, unless they were changed since')
     .addHelpText('after', '\nExample:\n  swarmkeeper remove big.iso\n  swarmkeeper remove --finished')
-    .action((texts, { deleteFiles, ...options }, command) =>
+    .action((texts, options, command) =>
       changeEach(texts, options, command, async (peer, { id, contents }) => {
+        const { deleteFiles } = options;
         await peer.remove(id, { deleteFiles });
         const [content] = contents;
         // An unfinished file has a temporary name.
@@ -119,7 +122,7 @@ async function resume(peer: PeerControl, id: string, overwrite: boolean | undefi
 /** Changes nothing unless every text means exactly one entry. */
 async function changeEach(
   texts: readonly string[],
-  { json = false, all = false, finished = false, ...which }: ChangeOptions,
+  { json = false, all = false, finished = false, deleteFiles, ...which }: ChangeOptions,
   command: CommandUnknownOpts,
   change: (peer: PeerControl, entry: ListedEntry) => Promise<Outcome>,
 ): Promise<void> {
@@ -133,7 +136,16 @@ async function changeEach(
       awaited.filter(
         ({ id, name, folder }) => text === name || resolve(text) === join(folder, name) || isStartOfSha1(text, id),
       );
-    const others = texts.filter((text) => awaitedAs(text).length === 0);
+    const feeds = await peer.feeds();
+    const feedAs = new Map(texts.map((text) => [text, feedNamed(feeds, contents, text)]));
+    const chosenFeeds = all ? feeds : feeds.filter((feed) => feedAs.values().some((each) => each === feed));
+    if (deleteFiles && chosenFeeds.length > 0) {
+      throw new CommandError(
+        'BAD_REQUEST',
+        '--delete-files does not work for a feed; remove the feed, then its downloads',
+      );
+    }
+    const others = texts.filter((text) => awaitedAs(text).length === 0 && !feedAs.get(text));
     // `resume --all` does not ask for the files that the user has moved away or edited.
     const isLeft = (each: ContentStatus) =>
       command.name() === 'resume' &&
@@ -154,6 +166,8 @@ async function changeEach(
       if (json) printJson({ event: 'removed', id, sha1: null, name, path, filesRemain: false });
       else printLine(`${shownPath(path)}  is no longer awaited`);
     }
+    // First, so that a feed adds nothing after `pause --all`.
+    for (const feed of chosenFeeds) await changeFeed(peer, feed, command.name() as FeedChange, json);
     const jobs = chosen.map((entry) => async () => {
       const { event, text, ...more } = await change(peer, entry);
       const [content] = entry.contents;

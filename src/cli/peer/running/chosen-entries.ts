@@ -2,6 +2,7 @@
 
 import { basename } from 'node:path';
 import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
+import { shownSource } from '../../../sharing/base/feed-source.ts';
 import { entriesNamed, type ListedEntry, onlyContent, pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
 import { CommandError } from '../../command-error.ts';
@@ -35,7 +36,7 @@ function chosenEntry(all: readonly ContentStatus[], text: string, others: readon
   // Equal files from several paths are one share, and their name means all of it.
   const contents = found.flatMap((entry) => entry.contents);
   if (new Set(contents.map(({ sha1 }) => sha1)).size === 1) return onlyContent(contents[0]);
-  const shown = JSON.stringify(text);
+  const shown = JSON.stringify(shownSource(text));
   if (found.length === 0) {
     const names = [...all.map(({ savedAs, name }) => savedAs ?? name), ...others.map(({ name }) => name)];
     const guess = didYouMean(

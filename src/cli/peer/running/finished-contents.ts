@@ -4,7 +4,7 @@ import { isIncomplete } from '../../../sharing/items/share/left-out.ts';
 import { hasFailed, isGone } from '../../../sharing/items/status/completion.ts';
 
 /**
- * Returns the complete downloads, and what was sent and has arrived everywhere. Sharing, watching and following never finish.
+ * Returns the complete downloads, and what was sent and has arrived everywhere. Sharing, watching, following and seeding for a feed never finish.
  * @param all every content of the peer, also the older version of a path that is being updated
  */
 export async function finishedContents(
@@ -18,7 +18,15 @@ export async function finishedContents(
   for (const content of all) {
     const { sha1, following, sentBy } = content;
     const isShared = content.isShared && sentBy === undefined;
-    if (following || isShared || content.copies || updating.has(sha1) || !isComplete(content)) continue;
+    if (
+      following ||
+      isShared ||
+      content.feed?.isRetired === false ||
+      content.copies ||
+      updating.has(sha1) ||
+      !isComplete(content)
+    )
+      continue;
     const { to, machines } = await peer.offeredTo(sha1);
     const isEverywhere = machines.length > 0 && machines.every(({ state }) => state === 'done');
     if (to.length === 0 || isEverywhere) finished.push(content);

@@ -21,6 +21,7 @@ import { missingManifest } from '../view/missing-manifest.ts';
 import { stallLine } from '../view/stall-reporter.ts';
 import { takenReport } from '../view/taken-lines.ts';
 import { stateWord } from '../view/transfer-lines.ts';
+import { feedLines } from './feed-lines.ts';
 import { dataOfPeer } from './peer-data.ts';
 import { stillPaused } from './still-paused.ts';
 import { runningPeerCommand } from './with-running-peer.ts';
@@ -48,6 +49,7 @@ export function listCommand() {
       try {
         const own = presentVersions((await peer?.list()) ?? []);
         const awaited = (await peer?.awaitedNames()) ?? [];
+        const feeds = (await peer?.feeds()) ?? [];
         const { labels = [], handOuts = [] } = (hasOthers && (await peer?.handIns())) || {};
         const others = commands.flatMap(({ contents, ...command }) =>
           presentVersions(contents).map((content) => ({ ...content, command })),
@@ -55,6 +57,7 @@ export function listCommand() {
         const all: Listed[] = [...own, ...others];
         if (json) {
           for (const content of all) printJson({ ...content, path: pathOf(content) });
+          for (const each of feeds) printJson({ event: 'feed', ...each });
           for (const each of hasOthers ? awaited : []) printJson({ event: 'waiting', ...each });
           for (const each of labels) printJson({ event: 'hand-ins', ...each });
           for (const each of handOuts) printJson({ event: 'answers', ...each });
@@ -67,9 +70,12 @@ export function listCommand() {
           ...others.flatMap(busyLines),
         ];
         if (all.length + notes.length > 0) printContents(all, own, notes);
-        else printError('The peer has no files or folders. Add one with `swarmkeeper share --background PATH`.');
+        else if (feeds.length === 0)
+          printError('The peer has no files or folders. Add one with `swarmkeeper share --background PATH`.');
         const blocks = [...all.map(deliveryLines), ...handOuts.map(handInLines)].filter((lines) => lines.length > 0);
         for (const lines of blocks) for (const line of ['', ...lines]) printLine(line);
+        if (feeds.length > 0 && all.length + notes.length > 0) printLine();
+        for (const line of feedLines(feeds)) printLine(line);
       } finally {
         await peer?.close();
       }
@@ -155,6 +161,7 @@ function rowsOf(all: readonly Listed[]): Row[] {
 /** @param isPublic whether any process offers its path to everybody */
 function stateOf(content: ContentStatus, isPublic: boolean): string {
   if (isAway(content)) return 'waiting';
+  if (content.feed?.isRetired && content.state !== 'paused') return 'retired';
   const word = stateWord({ state: content.state, isPrivate: content.isPrivate && !isPublic && !content.publicIn });
   const shortfall = content.state === 'seeding' && isIncomplete(content) ? 'incomplete' : undefined;
   return followingState(content) ?? deliveryState(content) ?? shortfall ?? (isGone(content) ? 'moved' : word);

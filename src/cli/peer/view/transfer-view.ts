@@ -156,13 +156,16 @@ export class TransferView {
 
   /** A newer version replaces a content. */
   #forgetRemoved(): void {
-    for (const [sha1, content] of this.#contents) {
-      if (!content.isRemoved) continue;
-      this.#rows.delete(this.#rowOf.get(content)!);
-      this.#rowOf.delete(content);
-      this.#contents.delete(sha1);
-      this.#reported.delete(sha1);
-    }
+    for (const [sha1, content] of this.#contents) if (content.isRemoved) this.hide(sha1);
+  }
+
+  hide(sha1: string): void {
+    const content = this.#contents.get(sha1);
+    if (!content) return;
+    this.#rows.delete(this.#rowOf.get(content)!);
+    this.#rowOf.delete(content);
+    this.#contents.delete(sha1);
+    this.#reported.delete(sha1);
   }
 
   /** Warns when the peer stops sharing a content because something is wrong with its files. */

@@ -25,13 +25,20 @@ export class StatusList {
   readonly #peer: Peer;
   readonly #deliveries: Deliveries;
   readonly #web: () => WebDownloads | undefined;
+  readonly #feedOf: (sha1: string) => ContentStatus['feed'];
   /** The sha1s that each watch has yet to take, besides those that the Download Manager reports. */
   readonly #watches = new Set<Set<string>>();
   /** `publicIn` of each sent content at the last check, by sha1. It changes when other contents come and go. */
   readonly #publicIn = new Map<string, string | undefined>();
 
   /** @param web returns undefined until the peer has had a URL */
-  constructor(peer: Peer, deliveries: Deliveries, web: () => WebDownloads | undefined) {
+  constructor(
+    peer: Peer,
+    deliveries: Deliveries,
+    web: () => WebDownloads | undefined,
+    feedOf: (sha1: string) => ContentStatus['feed'],
+  ) {
+    this.#feedOf = feedOf;
     this.#peer = peer;
     this.#deliveries = deliveries;
     this.#web = web;
@@ -76,7 +83,8 @@ export class StatusList {
     };
     const own = contentStatus(content, ofEntry, entry?.saved?.receipts?.[sha1]);
     const stall = own.stall ?? (own.state === 'paused' ? undefined : this.#deliveries.stallOf(sha1));
-    const status = stall ? { ...own, stall } : own;
+    const feed = this.#feedOf(sha1);
+    const status = stall || feed ? { ...own, ...(stall && { stall }), ...(feed && { feed }) } : own;
     return this.#web()?.describe(content, status) ?? status;
   };
 

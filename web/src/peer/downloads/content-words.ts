@@ -76,6 +76,7 @@ function usesWebSeed({ webSeeds = [] }: PeerContentView): boolean {
 export function stateOf(content: PeerContentView): Look {
   const { state, reason, downSpeed, reuseSpeed = 0, following, delivery, isPrivate } = content;
   if (isChangedOriginal(content)) return { label: 'Changed', icon: 'info', tone: 'warning' };
+  if (content.feed?.isRetired && state !== 'paused') return { label: 'Retired', icon: 'info', tone: 'neutral' };
   if (content.stall) return STALLED_LOOK;
   const look = following ? followingLook(following) : urlLook(content);
   if (look) return look;

@@ -1,4 +1,4 @@
-import { lstatSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
@@ -40,13 +40,15 @@ export function chooseName({ info, sha1, former, folder, wanted, database, isOpe
   const first = wanted ?? visibleName(info.name);
   // Most names are new. They need not be compared with each of the others.
   const hasPart = () => database.savedAs(folder, first).some((other) => other !== sha1 && isBegun(first, other));
-  if (mayBeOpen?.(first) === false && !isThere(first) && !hasPart()) return first;
+  const isInTheWay = info.sent !== undefined && wanted === undefined && isThere(first);
+  // Nor need the name of a file that is seeded in place, if this disk tells its spellings apart.
+  const mayBeRespelled = () => isThere(first) && otherSpellings(first).some((name) => existsSync(join(folder, name)));
+  if (mayBeOpen?.(first) === false && !isInTheWay && !mayBeRespelled() && !hasPart()) return first;
   const others = database.savedIn(folder).filter((each) => each.sha1 !== sha1);
   const isTaken = (name: string) =>
     others.some(
       (other) => isSameName(folder, name, other.name) && (isOpen(other.sha1) || isBegun(other.name, other.sha1)),
     );
-  const isInTheWay = info.sent !== undefined && wanted === undefined && isThere(first);
   if (!isTaken(first) && !isInTheWay) return first;
   for (let number = 2; number <= MAX_SAME_NAME; number++) {
     const name = numberedName(first, number, info.isFolder);
@@ -67,6 +69,11 @@ export function visibleName(name: string): string {
 /** `film.mkv` -> `film (2).mkv`, shortened to the length that file systems allow. */
 export function numberedName(whole: string, number: number, isFolder = false): string {
   return withEnding(whole, ` (${number})`, !isFolder);
+}
+
+function otherSpellings(name: string): string[] {
+  const spellings = [name.toUpperCase(), name.toLowerCase(), name.normalize('NFC'), name.normalize('NFD')];
+  return spellings.filter((each) => each !== name);
 }
 
 /** Returns whether two names mean the same file in this folder. Some file systems ignore case and Unicode normalization. */

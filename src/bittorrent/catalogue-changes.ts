@@ -11,6 +11,8 @@ export interface CatalogueChanges {
   readonly cursor: string;
   /** True if further changes are waiting. */
   readonly hasMore: boolean;
+  /** True if the cursor was that of another cluster, as after a restore. What follows may then be older than what the seeder knows. */
+  readonly isReset: boolean;
   /** The URLs of these changes at all instances, also at those that are down. */
   readonly urls: readonly string[];
 }

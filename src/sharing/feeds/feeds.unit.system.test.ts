@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { describe, test } from 'node:test';
+import { RateLimiter } from '../../peer/swarm/exchange/rate-limiter.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { realWeb } from '../urls/web.ts';
-import { MAX_ACTIVE, MAX_FEED_BYTES } from './limits.ts';
+import { INSTANCE_TURN_MS, MAX_ACTIVE, MAX_FEED_BYTES } from './limits.ts';
+import { readSource } from './sources/source.ts';
 import { FeedSite, PASSKEY, rss, TestCatalogue } from './testing/feed-site.ts';
 import { FeedUser } from './testing/feed-user.ts';
 
@@ -136,6 +138,23 @@ describe('feeds', { concurrency: true }, () => {
     assert.equal((await user.peer.feeds()).length, 1);
   });
 
+  test('an instance that answers without news does not keep a release back', async (t) => {
+    const catalogue = new TestCatalogue();
+    const lonely = new TestCatalogue();
+    const first = await FeedSite.start(t, lonely);
+    await FeedSite.start(t, catalogue);
+    catalogue.retire({ sha1: 'a'.repeat(40) });
+    await using scope = Scope.root();
+    const limiter = new RateLimiter(Number.POSITIVE_INFINITY, 0);
+    const access = { source: first.url(), isConfined: false, web: realWeb({}), limiter, scope };
+    lonely.urls.push(...catalogue.urls);
+    const { items, position } = await readSource(access, undefined);
+    assert.deepEqual(items, []);
+    assert.equal(position.kind, 'catalogue');
+    const later = await readSource(access, { ...position, sinceMs: position.sinceMs! - INSTANCE_TURN_MS });
+    assert.equal(later.items.length, 1);
+  });
+
   test('a missing torrent file is tried again after a restart, and one of version 2 is named', async (t) => {
     const user = await FeedUser.open(t);
     const catalogue = new TestCatalogue();
@@ -185,7 +204,11 @@ describe('feeds', { concurrency: true }, () => {
 
     catalogue.publish(plain);
     await user.seeds(plain);
+    // A restored cluster has lost that, and has the retirement on its second page.
     catalogue.changes = [];
+    for (const release of [before, after, plain]) catalogue.retire(release);
+    const requests = site.log.length;
+    await waitFor('a reading after both pages', () => site.log.length >= requests + 3);
     await user.refresh();
     await user.assertFiles({ ...staying, 'edited/a': 'my edit', 'plain.iso': 'plain' });
   });

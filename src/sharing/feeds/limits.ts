@@ -18,6 +18,8 @@ export const MAX_INSTANCES = 32;
 
 export const SITE_POLL_MS = { usual: 15 * MINUTE_MS, shortest: MINUTE_MS, longest: 24 * HOUR_MS };
 export const CHANGES_POLL_MS = 3_000;
+/** After this time, the next instance is asked first. */
+export const INSTANCE_TURN_MS = MINUTE_MS;
 export const BETWEEN_PAGES_MS = 50;
 export const FOLDER_POLL_MS = 2_000;
 /** A large folder is read less often: the pause is this many times as long as the scan. */

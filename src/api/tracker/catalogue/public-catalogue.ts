@@ -104,6 +104,7 @@ export class PublicCatalogue {
       changes: changes.map(({ sha1, isRetired }) => ({ sha1, isRetired })),
       cursor: `${cluster}-${changes.at(-1)?.revision ?? after}`,
       hasMore: changes.length === CHANGES_SIZE,
+      isReset: cursor !== '' && ofCluster !== cluster,
       urls: this.#links.folders.map((folder) => links.withQuery(`${folder}changes.json`)),
     };
   }

@@ -7,6 +7,7 @@ import {
   BETWEEN_PAGES_MS,
   CHANGES_POLL_MS,
   INSTANCE_SILENCE_MS,
+  INSTANCE_TURN_MS,
   MAX_FEED_BYTES,
   MAX_INSTANCES,
   MAX_LINK_CHARACTERS,
@@ -25,13 +26,27 @@ export function catalogueAt(changes: URL, feed: URL, server: string): CatalogueP
 
 /** Reads one page of changes. @throws {WebError} if no instance sends one */
 export async function readCatalogue(access: SourceAccess, last: CataloguePosition): Promise<Reading> {
-  return await atAnyInstance(access, last, async (instance) => {
+  const nowMs = access.scope.clock.unixMs();
+  // An instance that is cut off from its cluster keeps answering, and has no news.
+  const isTurnOver = Math.abs(nowMs - (last.sinceMs ?? nowMs)) >= INSTANCE_TURN_MS;
+  const urls = isTurnOver ? rotated(last.urls, 1) : last.urls;
+  return await atAnyInstance(access, { ...last, urls }, async (instance) => {
     const url = new URL(instance);
     if (last.cursor !== undefined) url.searchParams.set('after', last.cursor);
-    const { changes, cursor, hasMore, urls } = parseChanges(await ask(access, last, url, MAX_FEED_BYTES));
+    const page = parseChanges(await ask(access, last, url, MAX_FEED_BYTES));
+    // A backup may have a release as retired that was published again afterwards.
+    const isReplay = page.isReset === true || last.isReplaying === true;
+    const changes = page.changes.filter(({ isRetired }) => !(isRetired && isReplay));
     const items = changes.map(({ sha1, isRetired }) => ({ key: sha1, name: sha1, link: null, sha1, isRetired }));
-    const position = { ...last, cursor, urls: usableUrls([instance, last.entry, ...urls], last.entry) };
-    const nextMs = hasMore && cursor !== last.cursor ? BETWEEN_PAGES_MS : CHANGES_POLL_MS;
+    const ring = usableUrls([last.entry, ...page.urls], last.entry);
+    const position = {
+      ...last,
+      cursor: page.cursor,
+      isReplaying: isReplay && page.hasMore,
+      urls: ring.includes(instance) ? rotated(ring, ring.indexOf(instance)) : [instance, ...ring],
+      sinceMs: isTurnOver || instance !== last.urls[0] ? nowMs : (last.sinceMs ?? nowMs),
+    };
+    const nextMs = page.hasMore && page.cursor !== last.cursor ? BETWEEN_PAGES_MS : CHANGES_POLL_MS;
     return { items, isWhole: false, position, nextMs };
   });
 }
@@ -65,6 +80,10 @@ async function atAnyInstance<Result>(
 async function ask(access: SourceAccess, at: CataloguePosition, url: URL, maxBytes: number): Promise<Uint8Array> {
   const asking = { maxBytes, silenceMs: INSTANCE_SILENCE_MS, namedBy: at.server };
   return (await fetchBytes(access, url.href, asking)).bytes!;
+}
+
+function rotated(urls: readonly string[], first: number): string[] {
+  return [...urls.slice(first), ...urls.slice(0, first)];
 }
 
 /** The URLs may have a passkey, so HTTPS never gives way to HTTP. */

@@ -47,7 +47,11 @@ export interface CataloguePosition {
   readonly entry: string;
   /** All URLs of the changes, first the one that answered last. */
   readonly urls: readonly string[];
+  /** Since when that one is asked, Unix time in milliseconds. */
+  readonly sinceMs?: number | undefined;
   readonly cursor?: string | undefined;
+  /** True until all that a restored cluster has from its backup is read. */
+  readonly isReplaying?: boolean | undefined;
 }
 
 /** One entry of a feed. */

@@ -74,9 +74,10 @@ export class FeedSite {
     if (pathname === '/torrents/feed.xml') return rss('', link);
     if (pathname !== '/torrents/changes.json') return torrents.get(pathname.replace(/^\/torrents\/|\.torrent$/g, ''));
     const cursor = Number(searchParams.get('after'));
-    const after = cursor > all.length ? 0 : cursor;
+    const isReset = cursor > all.length;
+    const after = isReset ? 0 : cursor;
     const changes = all.slice(after, after + PAGE);
     const end = after + changes.length;
-    return JSON.stringify({ changes, cursor: String(end), hasMore: end < all.length, urls });
+    return JSON.stringify({ changes, cursor: String(end), hasMore: end < all.length, isReset, urls });
   }
 }

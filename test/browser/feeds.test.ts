@@ -27,7 +27,6 @@ test('the first page shows a feed with its problems, and pauses, resumes and rem
     await card.getByRole('button', { name: 'Resume' }).click();
     await card.getByText(/cannot be read: .* 503/).waitFor();
     await assertAccessible(page);
-    await page.screenshot({ path: '/tmp/h/feed/shot.png' });
     assert.ok(!(await page.content()).includes(PASSKEY));
     await card.getByRole('button', { name: 'Stop following' }).click();
     await card.waitFor({ state: 'detached' });

@@ -54,7 +54,7 @@ describe('get --feed', { concurrency: 2 }, () => {
 
     assert.match((await run('pause', feed)).stdout, /feed\.xml {2}paused/);
     const { stdout } = await run('list');
-    assert.match(stdout, /feed\.xml +paused +1 /);
+    assert.match(stdout, /feed\.xml\s+paused +1 /);
     assert.doesNotMatch(stdout + followed.stdout + page.stderr, /secret/);
     assert.equal((await run('remove', `${feed}?passkey=secret`)).code, 0);
     assert.doesNotMatch((await run('list', '--json')).stdout, /"feed"/);

@@ -38,6 +38,7 @@ function Feed({ feed, onChange }: { feed: FeedView; onChange: () => void }) {
   const { id, source, folder, state, problem, counts, removesRetired } = feed;
   const change = (method: 'POST' | 'DELETE', path = '') =>
     send(method, `${FEEDS}/${id}${path}`).then(onChange, toastError);
+  const look = LOOKS[state];
   const action = state === 'paused' ? 'Resume' : 'Pause';
   const amounts = Object.entries(counts).filter(([name, count]) => count > 0 || name === 'added');
   return (
@@ -52,7 +53,9 @@ function Feed({ feed, onChange }: { feed: FeedView; onChange: () => void }) {
         <Failures feed={feed} />
         <Kept feed={feed} />
       </div>
-      <Badge {...LOOKS[state]} />
+      <Badge tone={look.tone} icon={look.icon}>
+        {look.label}
+      </Badge>
       <Button
         size="small"
         aria-label={`${action} ${source}`}

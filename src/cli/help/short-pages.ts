@@ -69,7 +69,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--sha256': 'SHA-256 of a file, or a list such as SHA256SUMS',
       '--share': 'Share the file from a URL with the network',
       '--name': 'Name for the file from a URL',
-      '--feed': 'Seed all that an RSS feed or a folder of torrents lists',
+      '--feed': 'Seed all of an RSS feed, or of a folder of torrents',
       '--timeout': 'Fail after this long without progress, such as 5m',
       '--background': 'Let your peer get it, so you can close the terminal',
     },

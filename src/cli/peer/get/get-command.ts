@@ -1,4 +1,5 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import { isTyped } from '../../options/configuration.ts';
 import { PIPE } from '../pipe.ts';
 import { refuseTimeout } from '../timeout-option.ts';
 import { declareGet, type GetOptions } from './get-options.ts';
@@ -14,7 +15,7 @@ export function getCommand() {
       return;
     }
     if (wanted.length === 0) command.error("error: missing required argument 'content'");
-    if (options.removeRetired) command.error('error: --remove-retired works only with --feed');
+    if (isTyped('--remove-retired')) command.error('error: --remove-retired works only with --feed');
     if (options.background) refuseTimeout(command, 'leave out --background');
     if (options.follow) checkFollow(options, command);
     const forUrls = urlOptionsOf(wanted, options, command);

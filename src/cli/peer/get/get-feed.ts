@@ -71,28 +71,27 @@ class ReleaseReporter {
 
   #tell(notice: FeedNotice): void {
     const view = this.#view;
-    const { type, ...fields } = notice;
-    const json = { event: `feed-${type}`, ...fields };
+    const { type: _, ...fields } = notice;
     switch (notice.type) {
       case 'added':
-        view.say([`${notice.name}  added`], json);
+        view.say([`${notice.name}  added`], { event: 'feed-added', ...fields });
         this.#startedMs.set(notice.sha1, performance.now());
         this.#update(notice.sha1);
         break;
       case 'retired': {
         const line = `${notice.name}  retired${notice.isRemoved ? ' and removed' : '; its files stay'}`;
-        view.say([line, ...notice.kept.map(keptLine)], json);
+        view.say([line, ...notice.kept.map(keptLine)], { event: 'feed-retired', ...fields });
         break;
       }
       case 'recovered':
-        view.say(['The feed can be read again.'], json);
+        view.say(['The feed can be read again.'], { event: 'feed-recovered', ...fields });
         break;
       case 'problem':
-        view.say([], json);
+        view.say([], { event: 'feed-problem', ...fields });
         view.warn(`${notice.message}; still trying`);
         break;
       case 'failed':
-        view.say([], json);
+        view.say([], { event: 'feed-failed', ...fields });
         view.warn(`${notice.name} ${notice.message}`);
     }
   }

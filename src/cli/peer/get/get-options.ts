@@ -82,7 +82,7 @@ export function declareGet() {
     )
     .addOption(
       new Option(
-        '--feed <url-or-folder>',
+        '--feed <source>',
         'Download and seed all that an RSS or Atom feed lists, or a folder of torrent files, and keep following it',
       ).conflicts(NOT_FOR_FEEDS),
     )

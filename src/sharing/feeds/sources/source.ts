@@ -60,7 +60,7 @@ export async function fetchWanted(
     const asking = { maxBytes: MAX_METAINFO_BYTES, silenceMs: SITE_SILENCE_MS, namedBy: position.server };
     return wantedTorrent((await fetchBytes(access, link, asking)).bytes!, 'the reply');
   } catch (error) {
-    if (error instanceof WebError) error.message = `the server of its torrent file fails: ${error.message}`;
+    if (error instanceof WebError) error.message = `its torrent file cannot be fetched: ${error.message}`;
     const { cause, message } = error as Error;
     if (codeOf(cause) === 'UNSUPPORTED_VERSION') {
       throw new UnusableError(`it cannot be downloaded: ${(cause as Error).message}`);

@@ -86,7 +86,8 @@ export class CommandNote {
    * @returns that command, or else one that only reads there
    */
   reserve(id: string, names: readonly string[]): OtherCommand | undefined {
-    const others = `SELECT name, pid, writes FROM ITEM JOIN COMMAND ON COMMAND.id = command WHERE command <> ?
+    // In this order, the query never reads the items of this command, which may be thousands.
+    const others = `SELECT name, pid, writes FROM COMMAND CROSS JOIN ITEM ON COMMAND.id = command WHERE COMMAND.id <> ?
       AND EXISTS (SELECT 1 FROM json_each(names) WHERE value IN (SELECT value FROM json_each(?))) ORDER BY writes DESC`;
     const find = () => this.#db.prepare(others).get(this.#id, JSON.stringify(names));
     return this.#change(() => {

@@ -7,8 +7,8 @@ export function announceLines(announceUrls: readonly string[]): string[] {
   return [
     'Announce URLs of the cluster:',
     ...announceUrls.map((url) => `  ${url}`),
-    'To make a torrent with all of them:',
-    `  ${torrentCommand(announceUrls)}`,
     ...(needPasskey(announceUrls) ? [passkey] : []),
+    'To publish a file with all of them:',
+    `  ${torrentCommand(announceUrls)}`,
   ];
 }

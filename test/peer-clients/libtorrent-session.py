@@ -11,6 +11,7 @@ Reads JSON objects from stdin, one on each line and each with an "id". Prints {"
 
 {"do": "add", "torrent": FILE or "magnet": LINK, "folder": FOLDER}
 {"do": "complete", "sha1": HEX}            returns whether the torrent is complete
+{"do": "facts", "sha1": HEX}               returns its hashes, name and size
 {"do": "peers", "sha1": HEX}               returns the connected peers
 {"do": "port"}                             returns the port on which it listens
 {"do": "connect", "sha1": HEX, "host": HOST, "port": PORT}
@@ -72,13 +73,26 @@ def add(session, torrents, word):
     parameters.flags &= ~(libtorrent.torrent_flags.paused | libtorrent.torrent_flags.auto_managed)
     handle = session.add_torrent(parameters)
     handle.set_upload_limit(word["uploadRate"])
-    torrents[str(handle.info_hashes().v1)] = handle
+    hashes = handle.info_hashes()
+    torrents[str(hashes.v1) if hashes.has_v1() else str(hashes.v2)[:40]] = handle
 
 
 def complete(_, torrents, word):
     status = torrents[word["sha1"]].status()
     # Without metadata, libtorrent considers a torrent finished, because it has no files yet.
     return status.has_metadata and status.is_seeding
+
+
+def facts(_, torrents, word):
+    handle = torrents[word["sha1"]]
+    hashes = handle.info_hashes()
+    status = handle.status()
+    return {
+        "v1": str(hashes.v1) if hashes.has_v1() else None,
+        "v2": str(hashes.v2) if hashes.has_v2() else None,
+        "name": status.name,
+        "size": status.total_wanted,
+    }
 
 
 def peers(_, torrents, word):
@@ -103,7 +117,7 @@ def port(session, _torrents, _word):
     return session.listen_port()
 
 
-WORDS = {"add": add, "port": port, "complete": complete, "peers": peers, "connect": connect}
+WORDS = {"add": add, "port": port, "complete": complete, "facts": facts, "peers": peers, "connect": connect}
 
 
 def report(alert):

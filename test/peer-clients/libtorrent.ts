@@ -31,6 +31,16 @@ export interface LibtorrentPeer {
   readonly sources: readonly string[];
 }
 
+/** What libtorrent has read from a torrent. */
+export interface LibtorrentFacts {
+  /** The info hashes of both versions. */
+  readonly v1: string | null;
+  readonly v2: string | null;
+  readonly name: string;
+  /** Without pad files. */
+  readonly size: number;
+}
+
 /** @param settings more settings for libtorrent, in addition to those that follow from the options */
 export async function startLibtorrent(
   { host, port, run }: Seat,
@@ -69,6 +79,10 @@ export class LibtorrentClient implements OtherClient {
 
   async isComplete(sha1: string): Promise<boolean> {
     return (await this.#ask('complete', { sha1 })) as boolean;
+  }
+
+  async facts(sha1: string): Promise<LibtorrentFacts> {
+    return (await this.#ask('facts', { sha1 })) as LibtorrentFacts;
   }
 
   async peers(sha1: string): Promise<LibtorrentPeer[]> {

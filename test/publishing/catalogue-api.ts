@@ -8,7 +8,7 @@ import { TrackerApi } from '../harness/tracker-api.ts';
 export class CatalogueApi extends TrackerApi {
   readonly #url: string;
 
-  constructor(instance: Pick<SwarmkeeperInstance, 'url' | 'clientPort'>) {
+  constructor(instance: Pick<SwarmkeeperInstance, 'url' | 'clientPort'> & { readonly host?: string }) {
     super(instance);
     this.#url = instance.url;
   }

@@ -15,7 +15,7 @@ export interface MachineSeat extends Seat, AsyncDisposable {
 }
 
 /** Prepares a machine for a client with a new home folder. Disposing of the seat kills the client. */
-export function seatOn(machine: Machine, parentFolder: string): MachineSeat {
+export function seatOn(machine: Pick<Machine, 'host' | 'run'>, parentFolder: string): MachineSeat {
   const homeFolder = mkdtempSync(join(parentFolder, 'home-'));
   // A user's earlier runs would have filled the cache of our compiled code.
   const env = { ...bareEnvironment(homeFolder), NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE };

@@ -35,6 +35,8 @@ export interface LoadTargets {
   readonly client: string;
   /** How many UDP announces to send per second. */
   readonly changesPerSecond?: number;
+  /** See `LoadPeers`. */
+  readonly finishesSilently?: boolean;
 }
 
 /**
@@ -46,13 +48,14 @@ export interface LoadTargets {
  */
 export class ClusterLoad {
   readonly #targets: LoadTargets;
-  readonly #peers = new LoadPeers(CONTENTS);
+  readonly #peers: LoadPeers;
   readonly #events = new EventEmitter<{ sent: [] }>();
   /** The longest time until an announce was acknowledged, with all its attempts. */
   longestWaitMs = 0;
 
   constructor(targets: LoadTargets) {
     this.#targets = targets;
+    this.#peers = new LoadPeers(CONTENTS, targets.finishesSilently);
   }
 
   /** Starts the load. Disposing of the result stops it. The outcome of announces in flight stays uncertain. */

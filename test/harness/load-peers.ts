@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { randomInt } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED, encodeAnnounceRequest } from '../../src/bittorrent/bep15.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceQuery } from './http-tracker.ts';
@@ -8,7 +8,6 @@ import { newInfoHash } from './udp-client.ts';
 
 const SIZE = 5n;
 const EVENTS = { started: EVENT_STARTED, completed: EVENT_COMPLETED, stopped: EVENT_STOPPED } as const;
-const PEER_ID = new Uint8Array(20).fill(0x78);
 
 /** All peers have the same address, and a tracker lists only a thousand peers of one address for each content. */
 const MOST_PEERS_PER_CONTENT = 900;
@@ -42,7 +41,11 @@ export interface PeerChange {
   readonly peer: LoadPeer;
   readonly to: PeerState;
   readonly event: keyof typeof EVENTS;
+  readonly left: bigint;
+  /** Whether it counts as a download. */
   readonly completes: boolean;
+  /** Each change has its own, because a tracker counts only one download for each peer ID. */
+  readonly peerId: Uint8Array;
 }
 
 /** Peers that start, complete and stop, one announce at a time. Knows what the tracker must have stored for them. */
@@ -53,11 +56,16 @@ export class LoadPeers {
   /** The contents that still get new peers. A full one is replaced with a new one. */
   readonly #growing: LoadContent[];
   readonly #peers: LoadPeer[] = [];
+  readonly #finishesSilently: boolean;
   /** Peers in a swarm that may still announce changes. */
   #present: LoadPeer[] = [];
 
-  /** @param contents that get new peers at the same time */
-  constructor(contents: number) {
+  /**
+   * @param contents that get new peers at the same time
+   * @param finishesSilently whether some leechers finish without `completed`. Such downloads count only from the feature level `catalogue` on
+   */
+  constructor(contents: number, finishesSilently = true) {
+    this.#finishesSilently = finishesSilently;
     this.#growing = Array.from({ length: contents }, () => this.#newContent());
   }
 
@@ -69,10 +77,16 @@ export class LoadPeers {
   choose(): PeerChange {
     const { peer, to } = this.#chooseState();
     peer.uncertain = to;
-    const completes = to === 'seeder' && peer.acknowledged !== 'seeder' && randomInt(4) > 0;
+    const wasLeecher = peer.acknowledged === 'leecher';
+    const mustTell = wasLeecher && !this.#finishesSilently;
+    const tells = to === 'seeder' && (mustTell || randomInt(4) > 0);
+    // Like aria2, a leecher may also leave as soon as it has everything.
+    const leavesFinished = to === 'gone' && wasLeecher && !mustTell && randomInt(2) === 0;
+    const completes = tells || leavesFinished || (to === 'seeder' && wasLeecher);
     if (completes) peer.content.uncertainCompleted++;
-    const event = to === 'gone' ? 'stopped' : completes ? 'completed' : 'started';
-    return { peer, to, event, completes };
+    const event = to === 'gone' ? 'stopped' : tells ? 'completed' : 'started';
+    const left = to === 'leecher' || (wasLeecher && !completes) ? SIZE : 0n;
+    return { peer, to, event, left, completes, peerId: randomBytes(20) };
   }
 
   #newContent(): LoadContent {
@@ -169,10 +183,10 @@ export function encodeChange(change: PeerChange, connectionId: bigint, transacti
     connectionId,
     transactionId,
     infoHash,
-    peerId: PEER_ID,
+    peerId: change.peerId,
     port: change.peer.port,
     event: EVENTS[change.event],
-    left: leftOf(change),
+    left: change.left,
     downloaded: 0n,
     uploaded: 0n,
     numWant: 10,
@@ -184,14 +198,11 @@ export function encodeChange(change: PeerChange, connectionId: bigint, transacti
 export function changeQuery(change: PeerChange): string {
   const { content, port } = change.peer;
   return announceQuery(content.infoHash, port, {
+    peer_id: change.peerId,
     event: change.event,
-    left: leftOf(change).toString(),
+    left: change.left.toString(),
     name: encodeURIComponent(content.name),
   });
-}
-
-function leftOf({ to }: PeerChange): bigint {
-  return to === 'leecher' ? SIZE : 0n;
 }
 
 function stateOf(left: number | undefined): PeerState {

@@ -12,7 +12,7 @@ const MOST_ANNOUNCES = Math.min(LOAD.mostBetweenFaults, 150);
 
 test(`nothing is lost when a random instance is killed and restarted ${KILLS} times in a row`, (t) =>
   // The checks hold for any number of elections, and more of them make the test harder.
-  underLoad(t, { electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS }, async (stage) => {
+  underLoad(t, { electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS, publishes: true }, async (stage) => {
     for (let kill = 0; kill < KILLS; kill++) {
       // A few random choices might all miss the master.
       const victim = kill === 0 ? await stage.master() : stage.alive[randomInt(stage.alive.length)];

@@ -10,6 +10,10 @@ interface LoadLevel {
   readonly httpPauseMs: number;
   /** Between two requests of the `AnswerWatch`. */
   readonly watchPauseMs: number;
+  /** Between two changes of the catalogue. */
+  readonly cataloguePauseMs: number;
+  /** Whether torrents are also published and retired in the tests that do not ask for it. */
+  readonly alwaysPublishes: boolean;
   /** The most announces between two random faults. If there are none, the second fault interrupts the election. */
   readonly mostBetweenFaults: number;
   /** The cluster counts as serving once it has acknowledged this many more announces. More than can be in flight. */
@@ -23,6 +27,8 @@ const LIGHT: LoadLevel = {
   mostInFlight: 12,
   httpPauseMs: 400,
   watchPauseMs: 40,
+  cataloguePauseMs: 120,
+  alwaysPublishes: false,
   mostBetweenFaults: 40,
   someAnnounces: 16,
 };
@@ -33,6 +39,8 @@ const FULL: LoadLevel = {
   mostInFlight: 24,
   httpPauseMs: 20,
   watchPauseMs: 5,
+  cataloguePauseMs: 60,
+  alwaysPublishes: true,
   mostBetweenFaults: 1_000,
   someAnnounces: 200,
 };

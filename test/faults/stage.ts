@@ -17,6 +17,7 @@ import {
 import { type TestNetwork, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { AnswerWatch } from './answer-watch.ts';
+import { CatalogueLoad } from './catalogue-load.ts';
 import type { Target } from './client-socket.ts';
 import { ClusterLoad } from './cluster-load.ts';
 import { LOAD } from './load-level.ts';
@@ -36,6 +37,8 @@ export interface StageOptions {
   readonly program?: string;
   /** Long by default; see `RunOptions`. A master that is suspended or cut off is replaced only after this time. */
   readonly electionTimeoutMs?: number;
+  /** Whether an operator publishes and retires torrents. By default only under the full load, and never beside another `program`. */
+  readonly publishes?: boolean;
   /** The lines that the faults may cause in the logs. Any other line fails the test, except for warnings of a stall. */
   readonly warnings?: RegExp;
 }
@@ -66,6 +69,7 @@ export interface MemberOptions {
  * Runs a test on a cluster of real processes while clients use it. Whatever happened, it checks afterwards that
  * - all living instances agree on the master, the applied index and the state hash;
  * - the tables of each of them contain everything that was acknowledged, and nothing that was never announced;
+ * - each of them serves every acknowledged publication whole, and no retired torrent;
  * - two masters never answered at the same time;
  * - all of them stop cleanly, and no instance has logged anything but `options.warnings`.
  * @param body causes the faults. Instances that are dead when it returns are not checked.
@@ -101,6 +105,7 @@ async function onStage(t: TestContext, options: StageOptions, body: Scene): Prom
     await stage.begin();
     await body(stage);
     await stage.end();
+    if (stage.catalogue) t.diagnostic(stage.catalogue.describe());
   } catch (error) {
     for (const line of await stage.describe()) t.diagnostic(line);
     throw error;
@@ -112,6 +117,7 @@ export class Stage implements AsyncDisposable {
   readonly network = testNetwork();
   readonly members = new Map<string, StageMember>();
   readonly load: ClusterLoad;
+  readonly catalogue: CatalogueLoad | undefined;
   /** Earlier instances with the names of present ones. Their logs are checked too. */
   readonly #replaced: StageMember[] = [];
   readonly #options: StageOptions;
@@ -121,7 +127,7 @@ export class Stage implements AsyncDisposable {
   readonly #checkedLines = new Map<StageMember, number>();
   #warnings: RegExp | undefined;
   #watch: AnswerWatch | undefined;
-  #running: AsyncDisposable | undefined;
+  #running: AsyncDisposableStack | undefined;
   #firstTerm = 0;
 
   static async open(options: StageOptions): Promise<Stage> {
@@ -134,7 +140,11 @@ export class Stage implements AsyncDisposable {
     this.#folder = folder;
     this.#warnings = options.warnings;
     const instances = () => [...this.members.values()].map(({ host, clientPort: port }) => ({ host, port }));
-    this.load = new ClusterLoad({ group: this.network.group, instances, client: this.#place.client });
+    const hasCatalogue = options.program === undefined;
+    const { client } = this.#place;
+    this.load = new ClusterLoad({ group: this.network.group, instances, client, finishesSilently: hasCatalogue });
+    const { publishes = LOAD.alwaysPublishes && hasCatalogue } = options;
+    this.catalogue = publishes ? new CatalogueLoad(instances) : undefined;
   }
 
   /** Starts the cluster. */
@@ -148,14 +158,19 @@ export class Stage implements AsyncDisposable {
   async play(scene: Scene): Promise<void> {
     this.#firstTerm = (await (await this.master()).api.cluster()).term;
     this.#watch = await AnswerWatch.start(this.network.group, this.#place.client);
-    this.#running = await this.load.start();
-    await this.serves();
+    this.#running = new AsyncDisposableStack();
+    this.#running.use(await this.load.start());
+    this.#running.use(this.catalogue?.start());
+    await Promise.all([this.serves(), this.catalogue?.acknowledges()]);
     await scene(this);
-    await this.serves();
+    await Promise.all([this.serves(), this.catalogue?.acknowledges()]);
     await this.#running[Symbol.asyncDispose]();
     await this.watch.close();
     const views = await this.agreed();
     await Promise.all(this.alive.map(({ api, name }) => this.load.verify(api, name)));
+    await Promise.all(
+      this.alive.map(({ host, clientPort: port, name }) => this.catalogue?.verify({ host, port }, name)),
+    );
     this.watch.check(views[0].cluster.term - this.#firstTerm);
   }
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import { hash, randomBytes } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { trimLog } from '../faults/trim-log.ts';
 import { startArtemis } from '../harness/brokers/artemis.ts';
@@ -11,17 +10,10 @@ import { madeUpTorrent } from '../harness/made-up-torrent.ts';
 import { missingArtemis, missingPrograms } from '../harness/programs.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
-import { UdpClient } from '../harness/udp-client.ts';
 import { CatalogueApi } from './catalogue-api.ts';
+import { downloadLikeAria2 } from './download-like-aria2.ts';
 
 const PASSKEY = 'the-passkey-of-ann-0123456789';
-
-async function download({ clientPort }, infoHash) {
-  await using client = await UdpClient.open('127.0.0.1', clientPort);
-  const peer = { infoHash, peerId: randomBytes(20), port: 7_000 };
-  await client.announce({ ...peer, event: EVENT_STARTED, left: 1n });
-  await client.announce({ ...peer, event: EVENT_STOPPED, left: 0n });
-}
 
 async function assertServes(instance, torrents) {
   for (const { sha1 } of torrents) assert.equal(hash('sha1', (await new CatalogueApi(instance).file(sha1)).info), sha1);
@@ -62,7 +54,7 @@ for (const [name, { skip, open }] of Object.entries(ENGINES)) {
       assert.deepEqual((await api.publish(torrent.file)).behind, []);
       await Promise.all(cluster.instances.map((instance) => assertServes(instance, [torrent])));
     }
-    await download(slave, old.infoHash);
+    await downloadLikeAria2(slave, old.infoHash);
     await api.retire(old.sha1);
     for (const instance of cluster.instances) assert.equal(await new CatalogueApi(instance).file(old.sha1), undefined);
 
@@ -73,7 +65,7 @@ for (const [name, { skip, open }] of Object.entries(ENGINES)) {
     await cluster.agree();
     await assertServes(added, torrents);
     await master.stop();
-    await download(await cluster.master(), torrents[0].infoHash);
+    await downloadLikeAria2(await cluster.master(), torrents[0].infoHash);
 
     const file = join(folder.path, 'night.backup');
     const dataDir = join(folder.path, 'restored');
@@ -128,7 +120,7 @@ test('publishing admits a torrent beside any allow-list, and fixes its name; blo
   assert.equal(await api.metric('unseeded_torrents'), 1);
   const status = await runSwarmkeeper(['status', '--tracker', `127.0.0.1:${instance.clientPort}`]);
   assert.match(status.stdout, /a published torrent has no seeder: =SUM/);
-  await download(instance, infoHash);
+  await downloadLikeAria2(instance, infoHash);
   const csv = await (await api.fetch('/api/v1/downloads.csv')).text();
   assert.match(
     csv,

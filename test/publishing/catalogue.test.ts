@@ -141,6 +141,8 @@ test('publishing admits a torrent beside any allow-list, and fixes its name; blo
   assert.equal((await api.upload(torrent.file)).status, 409);
   await api.removeFromList('deny', infoHash);
   await assertServes(instance, [torrent]);
+  const { headers } = await fetch(`${instance.url}/torrents/${sha1}.torrent`, { method: 'HEAD' });
+  assert.match(Buffer.from(headers.get('content-disposition'), 'latin1').toString(), /_ü_\.iso\.torrent"/);
   await api.retire(sha1);
   assert.equal(await isAdmitted(), false);
   assert.equal((await api.torrent(sha1)).downloads, 1);

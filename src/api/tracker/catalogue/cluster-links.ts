@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import type { FastifyRequest } from 'fastify';
 import { formatMagnet } from '../../../bittorrent/magnet.ts';
+import { encodeTrackers } from '../../../bittorrent/published-torrent.ts';
 import type { TorrentFacts } from '../../../tracker/base/catalogue.ts';
 import type { Obstacle } from '../../../tracker/base/health.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
@@ -13,26 +14,43 @@ const FRESH_MS = 1_000;
 /** A longer magnet link would not fit into a chat message or an address bar. */
 const MAX_MAGNET_TRACKERS = 30;
 
+export interface EncodedTrackers {
+  readonly bytes: Uint8Array;
+  readonly digest: string;
+}
+
 /** The URLs of the cluster as one user gets them. */
 export class Links {
   /** In the order in which clients should try them. */
   readonly announceUrls: readonly string[];
   /** Empty on an open tracker. */
   readonly passkey: string;
+  /** Most torrents of a publisher have the same trackers. */
+  #last: { readonly key: string; readonly trackers: EncodedTrackers } | undefined;
 
   constructor(announceUrls: readonly string[], passkey: string) {
     this.announceUrls = announceUrls.map((url) => url.replace(`/${PASSKEY}/`, () => `/${passkey}/`));
     this.passkey = passkey;
   }
 
+  /** Returns the fields of a torrent file that name its trackers. */
+  trackersOf(torrent: Pick<TorrentFacts, 'trackers'>): EncodedTrackers {
+    const key = JSON.stringify(torrent.trackers);
+    if (key !== this.#last?.key) {
+      const bytes = encodeTrackers(this.#tiersOf(torrent));
+      this.#last = { key, trackers: { bytes, digest: hash('sha1', bytes, 'base64url') } };
+    }
+    return this.#last.trackers;
+  }
+
   /** Each of our URLs gets a tier of its own, or clients need longer to skip a dead one. */
-  tiersOf({ trackers }: Pick<TorrentFacts, 'trackers'>): (readonly string[])[] {
+  #tiersOf({ trackers }: Pick<TorrentFacts, 'trackers'>): (readonly string[])[] {
     return [...this.announceUrls.map((url) => [url]), ...trackers];
   }
 
   magnetOf(torrent: TorrentFacts): string {
     const { sha1, sha256, name, size, webSeeds } = torrent;
-    const trackers = this.tiersOf(torrent).flat().slice(0, MAX_MAGNET_TRACKERS);
+    const trackers = this.#tiersOf(torrent).flat().slice(0, MAX_MAGNET_TRACKERS);
     const link = formatMagnet({ infoHash: Uint8Array.fromHex(sha1), name, size, trackers, peers: [], webSeeds });
     if (sha256 === null) return link;
     // BEP 9: a multihash of 32 bytes of SHA-256.
@@ -49,6 +67,8 @@ export class Links {
 
 interface Known {
   readonly urls: readonly string[];
+  /** Undefined on a private tracker. */
+  readonly forEverybody: Links | undefined;
   readonly version: string;
   readonly obstacle: Obstacle | undefined;
   readonly index: bigint;
@@ -85,8 +105,8 @@ export class ClusterLinks {
 
   /** @param passkey PASSKEY leaves the placeholder */
   of(passkey: string): Links {
-    const { urls, isPrivate } = this.#present;
-    return new Links(urls, isPrivate ? passkey : '');
+    const { urls, forEverybody } = this.#present;
+    return forEverybody ?? new Links(urls, passkey);
   }
 
   /** Returns the URL of `/torrents/` for the sender of a request. @param isDirect false if a proxy may have changed the host */
@@ -117,7 +137,9 @@ export class ClusterLinks {
     const urls = this.#orderedUrls();
     const found = this.#tracker.obstacle();
     const obstacle = found?.code === 'REPLACED' ? found : undefined;
-    this.#known = { urls, version: `${index} ${hash('sha1', urls.join(' '))}`, obstacle, index, isPrivate, atMs };
+    const forEverybody = isPrivate ? undefined : new Links(urls, '');
+    const version = `${index} ${hash('sha1', urls.join(' '))}`;
+    this.#known = { urls, forEverybody, version, obstacle, index, isPrivate, atMs };
     return this.#known;
   }
 

@@ -1,4 +1,6 @@
 import { hash } from 'node:crypto';
+import type { OutgoingHttpHeaders } from 'node:http';
+import { pipeline } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { LRUCache } from 'lru-cache';
 import type { CatalogueChanges } from '../../../bittorrent/catalogue-changes.ts';
@@ -89,9 +91,19 @@ export class PublicCatalogue {
     const sha1 = /^([0-9a-f]{40})\.torrent$/i.exec(name)?.[1].toLowerCase();
     const file = await this.#admitted(passkey, async (links) => sha1 && (await this.#files.open(sha1, links)));
     if (!file) throw new ApiError(404, 'NOT_FOUND', 'no such torrent is published; /torrents/ lists those that are');
+    if (isUnchanged(request, reply, file.etag)) return reply.status(304).send();
+    reply.type('application/x-bittorrent');
     reply.header('content-disposition', file.disposition);
     reply.header('content-length', file.bytes);
-    return send(request, reply, 'application/x-bittorrent', file);
+    // Fastify would need one buffer, and copying the file costs as much as sending it.
+    const { raw } = reply.hijack();
+    raw.writeHead(200, reply.getHeaders() as OutgoingHttpHeaders).cork();
+    for (const bytes of file.start) raw.write(bytes);
+    raw.uncork();
+    if (file.rest === undefined || request.method === 'HEAD') raw.end();
+    // After a failure the connection closes, so the visitor sees that the file is too short.
+    else pipeline(file.rest, raw, () => {});
+    return reply;
   }
 
   async #changesAfter(cursor: string, links: Links): Promise<CatalogueChanges> {
@@ -133,15 +145,13 @@ export class PublicCatalogue {
   }
 }
 
-function send(
-  request: FastifyRequest,
-  reply: FastifyReply,
-  type: string,
-  content: { etag: string; readonly body: unknown },
-) {
-  const { etag } = content;
+function send(request: FastifyRequest, reply: FastifyReply, type: string, { body, etag }: Text): FastifyReply {
+  return isUnchanged(request, reply, etag) ? reply.status(304).send() : reply.type(type).send(body);
+}
+
+/** Also sets the headers for caches. */
+function isUnchanged(request: FastifyRequest, reply: FastifyReply, etag: string): boolean {
   // The URL may have a passkey.
   reply.headers({ etag, 'cache-control': 'private, no-cache', 'referrer-policy': 'no-referrer' });
-  if (request.headers['if-none-match']?.includes(etag)) return reply.status(304).removeHeader('content-length').send();
-  return reply.type(type).send(content.body);
+  return request.headers['if-none-match']?.includes(etag) ?? false;
 }

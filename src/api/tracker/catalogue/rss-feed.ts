@@ -1,7 +1,6 @@
 import { generateRssFeed } from 'feedsmith';
 import { html } from 'hono/html';
 import { CHANGES_RELATION } from '../../../bittorrent/catalogue-changes.ts';
-import { encodeTrackers } from '../../../bittorrent/published-torrent.ts';
 import { formatBytes } from '../../../runtime/text/format-bytes.ts';
 import { visibleText } from '../../../runtime/text/visible-text.ts';
 import type { CatalogueEntry } from '../../../tracker/base/catalogue.ts';
@@ -11,7 +10,7 @@ import type { Links } from './cluster-links.ts';
 export function rssFeed(entries: readonly CatalogueEntry[], links: Links, folder: string): string {
   const items = entries.map((entry) => {
     const url = links.withQuery(`${folder}${entry.sha1}.torrent`);
-    const length = entry.bytes + encodeTrackers(links.tiersOf(entry)).length;
+    const length = entry.bytes + links.trackersOf(entry).bytes.length;
     const paragraphs = [formatBytes(entry.size), ...(entry.comment?.split(/[\r\n]+/) ?? [])];
     return {
       title: xmlText(entry.name),

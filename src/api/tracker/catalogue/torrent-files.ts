@@ -1,7 +1,4 @@
-import { hash } from 'node:crypto';
-import { Readable } from 'node:stream';
 import { LRUCache } from 'lru-cache';
-import { encodeTrackers } from '../../../bittorrent/published-torrent.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import type { StoredTorrent } from '../../../tracker/base/catalogue.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
@@ -16,12 +13,16 @@ export interface TorrentFile {
   readonly bytes: number;
   readonly etag: string;
   readonly disposition: string;
-  readonly body: Uint8Array | Readable;
+  /** The beginning of the file, as views of the cache. */
+  readonly start: readonly Uint8Array[];
+  /** Undefined if that is all. */
+  readonly rest: AsyncIterable<Uint8Array> | undefined;
 }
 
 interface Part {
   readonly torrent: StoredTorrent;
   readonly bytes: Uint8Array;
+  readonly disposition: string;
 }
 
 /** Makes torrent files from their stored parts and the present trackers. A long file is streamed, so a slow visitor holds only one part. */
@@ -31,7 +32,10 @@ export class TorrentFiles {
     maxSize: CACHE_BYTES,
     sizeCalculation: ({ bytes }) => bytes.length + RECORD_BYTES,
     ignoreFetchAbort: true,
-    fetchMethod: (_key, _stale, { context: { sha1, at } }) => this.#catalogue.part(sha1, at),
+    fetchMethod: async (_key, _stale, { context: { sha1, at } }) => {
+      const part = await this.#catalogue.part(sha1, at);
+      return part && { ...part, disposition: disposition(fileNameOf(part.torrent), 'attachment') };
+    },
   });
 
   constructor(catalogue: Tracker['catalogue']) {
@@ -43,28 +47,23 @@ export class TorrentFiles {
     const first = await this.#part(sha1, 0);
     if (first === undefined) return undefined;
     const { torrent } = first;
-    const trackers = encodeTrackers(links.tiersOf(torrent));
-    const body = () =>
-      first.bytes.length === torrent.bytes
-        ? withTrackers(first, 0, trackers)
-        : Readable.from(this.#stream(first, trackers), { objectMode: false });
+    const trackers = links.trackersOf(torrent);
     return {
-      bytes: torrent.bytes + trackers.length,
-      etag: `"${torrent.digest}${hash('sha1', trackers, 'base64url')}"`,
-      disposition: disposition(`${torrent.name.replaceAll('/', '_')}.torrent`, 'attachment'),
-      get body() {
-        return body();
-      },
+      bytes: torrent.bytes + trackers.bytes.length,
+      etag: `"${torrent.digest}${trackers.digest}"`,
+      disposition: first.disposition,
+      start: withTrackers(first, 0, trackers.bytes),
+      rest: first.bytes.length < torrent.bytes ? this.#after(first, trackers.bytes) : undefined,
     };
   }
 
-  async *#stream(first: Part, trackers: Uint8Array): AsyncGenerator<Uint8Array> {
+  async *#after(first: Part, trackers: Uint8Array): AsyncGenerator<Uint8Array> {
     const { sha1, digest, bytes } = first.torrent;
-    for (let at = 0; at < bytes;) {
-      const part = at === 0 ? first : await this.#part(sha1, at);
+    for (let at = first.bytes.length; at < bytes;) {
+      const part = await this.#part(sha1, at);
       if (part?.torrent.digest !== digest)
         throw new CodedError('CLOSED', 'the torrent has changed during its download');
-      yield withTrackers(part, at, trackers);
+      yield* withTrackers(part, at, trackers);
       at += part.bytes.length;
     }
   }
@@ -74,9 +73,12 @@ export class TorrentFiles {
   }
 }
 
+function fileNameOf({ name }: StoredTorrent): string {
+  return `${name.replaceAll('/', '_')}.torrent`;
+}
+
 /** Inserts the trackers if they belong into the part at this offset. */
-function withTrackers({ torrent, bytes }: Part, at: number, trackers: Uint8Array): Uint8Array {
+function withTrackers({ torrent, bytes }: Part, at: number, trackers: Uint8Array): Uint8Array[] {
   const cut = torrent.trackersAt - at;
-  if (cut < 0 || cut >= bytes.length) return bytes;
-  return Buffer.concat([bytes.subarray(0, cut), trackers, bytes.subarray(cut)]);
+  return cut < 0 || cut >= bytes.length ? [bytes] : [bytes.subarray(0, cut), trackers, bytes.subarray(cut)];
 }

@@ -11,6 +11,7 @@ import {
   type TorrentChange,
 } from '../../base/catalogue.ts';
 import { ADMISSION_DENY, ADMISSION_OPEN } from '../../base/log/operations.ts';
+import { query } from '../sql/statement.ts';
 import { hasPrivateTables } from '../users/private-tables.ts';
 import { folded, hasCatalogueTables } from './catalogue-tables.ts';
 
@@ -29,6 +30,7 @@ const STATES: Record<CatalogueQuery['state'], string> = {
 };
 /** Further words of a search are ignored. */
 const MAX_WORDS = 8;
+const SHORTEST_HASH = 8;
 
 /** Reads the catalogue. The caller opens a transaction around each call. */
 export class CatalogueReader {
@@ -38,19 +40,19 @@ export class CatalogueReader {
     this.#db = db;
   }
 
-  list(query: CatalogueQuery): { entries: CatalogueEntry[]; total: number } {
-    const { state, isServed, name, sort, order, offset, limit } = query;
+  list(wanted: CatalogueQuery): { entries: CatalogueEntry[]; total: number } {
+    const { state, isServed, name, sort, order, offset, limit } = wanted;
     const conditions = [STATES[state], ...(isServed ? this.#served() : [])];
     const values: Record<string, SQLInputValue> = { offset, limit, before: beforeRecent() };
     if (name !== undefined) {
       conditions.push('name = :name');
       values.name = name;
     }
-    const words = folded(query.search ?? '').match(/\S+/g) ?? [];
+    const words = folded(wanted.search ?? '').match(/\S+/g) ?? [];
     for (const [number, word] of words.slice(0, MAX_WORDS).entries()) {
       // A short word such as "2027" or "cd" would also be the start of some info hashes.
-      const ofHash = /^[0-9a-f]{8,40}$/.test(word) ? `OR instr(sha1, :word${number}) = 1` : '';
-      conditions.push(`(instr(folded, :word${number}) ${ofHash})`);
+      const ofHash = `length(:word${number}) >= ${SHORTEST_HASH} AND instr(sha1, :word${number}) = 1`;
+      conditions.push(`(instr(folded, :word${number}) OR ${ofHash})`);
       values[`word${number}`] = word;
     }
     const matching = `FROM TORRENT WHERE ${conditions.join(' AND ')}`;
@@ -103,14 +105,14 @@ export class CatalogueReader {
   #served(): string[] {
     const denied = `SELECT 1 FROM ADMISSION WHERE list = ${ADMISSION_DENY} AND ADMISSION.sha1 = TORRENT.sha1`;
     const removed = 'SELECT 1 FROM SITE_CONTENTS WHERE SITE_CONTENTS.sha1 = TORRENT.sha1 AND removal_reason NOTNULL';
-    const mode = this.#db.prepare('SELECT admission_mode FROM META').get()!.admission_mode;
+    const mode = query(this.#db, 'SELECT admission_mode FROM META').get()!.admission_mode;
     const refusals = [...(mode === ADMISSION_OPEN ? [] : [denied]), ...(hasPrivateTables(this.#db) ? [removed] : [])];
     return refusals.map((refusal) => `NOT EXISTS (${refusal})`);
   }
 
   #all<Row>(sql: string, values: Record<string, SQLInputValue>): Row[] {
     if (!hasCatalogueTables(this.#db)) return [];
-    const statement = this.#db.prepare(sql);
+    const statement = query(this.#db, sql);
     statement.setAllowUnknownNamedParameters(true);
     return statement.all(values) as Row[];
   }

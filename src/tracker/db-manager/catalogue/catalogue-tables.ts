@@ -5,6 +5,7 @@ import { requireLevel } from '../../../runtime/files/sqlite-file.ts';
 import type { StoredTorrent } from '../../base/catalogue.ts';
 import { LEVELS } from '../../base/feature-levels.ts';
 import { type CatalogueHead, NEW_CATALOGUE } from '../../base/log/catalogue-operations.ts';
+import { query } from '../sql/statement.ts';
 
 /**
  * - CATALOGUE has the `CatalogueHead` as JSON, and the length of all parts.
@@ -49,7 +50,7 @@ export const DRAFT = '';
 
 /** @param schema a name of an attached file */
 export function hasCatalogueTables(db: DatabaseSync, schema = 'main'): boolean {
-  return db.prepare(`SELECT 1 FROM ${schema}.sqlite_schema WHERE name = 'CATALOGUE'`).get() !== undefined;
+  return query(db, `SELECT 1 FROM ${schema}.sqlite_schema WHERE name = 'CATALOGUE'`).get() !== undefined;
 }
 
 /** Creates the tables unless they exist. */
@@ -67,12 +68,12 @@ export function prepareCatalogueTablesLike(db: DatabaseSync, schema: string): vo
 
 export function readCatalogueHead(db: DatabaseSync): CatalogueHead {
   if (!hasCatalogueTables(db)) return NEW_CATALOGUE;
-  return JSON.parse(db.prepare('SELECT head FROM CATALOGUE').get()!.head as string);
+  return JSON.parse(query(db, 'SELECT head FROM CATALOGUE').get()!.head as string);
 }
 
 /** Returns the length of all stored torrent files. */
 export function readFileBytes(db: DatabaseSync): number {
-  return hasCatalogueTables(db) ? (db.prepare('SELECT file_bytes FROM CATALOGUE').get()!.file_bytes as number) : 0;
+  return hasCatalogueTables(db) ? (query(db, 'SELECT file_bytes FROM CATALOGUE').get()!.file_bytes as number) : 0;
 }
 
 export function readPublished(db: DatabaseSync): Iterable<Pick<StoredTorrent, 'sha1' | 'sha256' | 'digest'>> {

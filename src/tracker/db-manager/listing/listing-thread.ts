@@ -2,6 +2,7 @@ import { workerData } from 'node:worker_threads';
 import { closeQuietly, storageError } from '../../../runtime/files/sqlite-file.ts';
 import { Logger } from '../../../runtime/logger.ts';
 import { answerCalls } from '../../../runtime/threads/answer-calls.ts';
+import { moving } from '../../../runtime/threads/thread-messages.ts';
 import { lowerThreadPriority } from '../../../runtime/threads/thread-priority.ts';
 import { CatalogueReader } from '../catalogue/catalogue-reader.ts';
 import { ContentsReader } from '../tables/contents-reader.ts';
@@ -50,7 +51,8 @@ answerCalls<ListingCalls>(
     },
     read: (question, parameters) => reading(Reflect.apply(reader[question], reader, parameters)),
     readCatalogue(question, parameters) {
-      return reading(reader.atOneMoment(() => Reflect.apply(catalogue[question], catalogue, parameters)));
+      const answer = reader.atOneMoment(() => Reflect.apply(catalogue[question], catalogue, parameters));
+      return moving(reading(answer), question === 'part' ? answer?.bytes : undefined);
     },
   },
   () => {

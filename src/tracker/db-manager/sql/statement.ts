@@ -14,3 +14,10 @@ export function prepareWithBigInts(db: DatabaseSync, sql: string): Statement {
   statement.setReadBigInts(true);
   return statement as unknown as Statement;
 }
+
+const prepared = new WeakMap<DatabaseSync, Map<string, StatementSync>>();
+
+/** Prepares a query at its first use on this connection, when its tables exist. The number of different texts must be limited. */
+export function query(db: DatabaseSync, sql: string): StatementSync {
+  return prepared.getOrInsertComputed(db, () => new Map()).getOrInsertComputed(sql, () => db.prepare(sql));
+}

@@ -3,6 +3,7 @@ import { requireLevel } from '../../../runtime/files/sqlite-file.ts';
 import { LEVELS } from '../../base/feature-levels.ts';
 import { newFeedId } from '../../base/log/private-operations.ts';
 import { NEW_SITE, type Site, type User } from '../../base/user-records.ts';
+import { query } from '../sql/statement.ts';
 import type { Gap } from './counting/first-report.ts';
 
 /** Conditions for rows of SITE_CONTENTS. */
@@ -108,7 +109,7 @@ export function prepareTablesLike(db: DatabaseSync, schema: string): void {
 
 /** @param schema a name of an attached file */
 export function hasPrivateTables(db: DatabaseSync, schema = 'main'): boolean {
-  return db.prepare(`SELECT 1 FROM ${schema}.sqlite_schema WHERE name = 'SITE'`).get() !== undefined;
+  return query(db, `SELECT 1 FROM ${schema}.sqlite_schema WHERE name = 'SITE'`).get() !== undefined;
 }
 
 /**
@@ -127,7 +128,7 @@ export interface SiteRow extends Site {
 }
 
 export function readSite(db: DatabaseSync): SiteRow {
-  const row = hasPrivateTables(db) ? db.prepare('SELECT * FROM SITE').get() : undefined;
+  const row = hasPrivateTables(db) ? query(db, 'SELECT * FROM SITE').get() : undefined;
   if (row === undefined) return { ...NEW_SITE, feedId: '', operations: 0, gap: undefined };
   return {
     isPrivate: row.is_private === 1,

@@ -70,3 +70,13 @@ test('a damaged file gives a torrent or an error with a code', async () => {
     { numRuns: 1_000 },
   );
 });
+
+test('the size leaves out pad files and links, as a download does', () => {
+  const files = [
+    { path: ['a'], length: 1 },
+    { path: ['.pad', '2'], length: 2, attr: 'p' },
+    { path: ['_____padding_file_0'], length: 4 },
+    { path: ['link'], attr: 'l', 'attr.utf-8': '' },
+  ];
+  assert.equal(split(encode({ info: { name: 'a', 'piece length': 16_384, pieces: 'x'.repeat(20), files } })).size, 1);
+});

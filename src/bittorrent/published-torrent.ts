@@ -4,7 +4,7 @@
 import { BencodeDictionary, type BencodeValue, decodePrefix, encode } from './bencode.ts';
 import { readWebSeeds } from './bep19.ts';
 import { INFO_HASH_BYTES } from './info-hash.ts';
-import { MAX_COMMENT_CHARACTERS, MetainfoError, parseInfo, SENT_KEY } from './metainfo.ts';
+import { MAX_COMMENT_CHARACTERS, MetainfoError, parseInfo, SENT_KEY, type TorrentInfo } from './metainfo.ts';
 
 export type Digest = (algorithm: 'sha1' | 'sha256', bytes: Uint8Array) => Uint8Array;
 
@@ -36,7 +36,7 @@ export function splitTorrent(bytes: Uint8Array, digest: Digest): SplitTorrent {
   const infoBytes = root.span('info')!;
   const isVersion2 = info.get('meta version') === 2;
   const version1 = info.has('pieces') || !isVersion2 ? parseInfo(infoBytes, (all) => digest('sha1', all)) : undefined;
-  const size = isVersion2 ? sizeOfVersion2(root, info) : sizeOfVersion1(info);
+  const size = isVersion2 ? sizeOfVersion2(root, info) : sizeOfVersion1(version1!);
   const sha256 = isVersion2 ? digest('sha256', infoBytes) : undefined;
   const name = textOf(info, 'name');
   if (!name) throw invalid('name', 'is missing');
@@ -90,13 +90,10 @@ function trackersOf(root: BencodeDictionary): string[][] {
   return tiers.length > 0 ? tiers : [urlsOf(root.get('announce'))].filter((tier) => tier.length > 0);
 }
 
-/** `parseInfo` has checked these fields. */
-function sizeOfVersion1(info: BencodeDictionary): number {
-  const files = info.get('files');
-  if (!Array.isArray(files)) return info.get('length') as number;
+function sizeOfVersion1({ files }: TorrentInfo): number {
   let size = 0;
-  for (const file of files as BencodeDictionary[]) {
-    if (!/[pl]/.test(textOf(file, 'attr') ?? '')) size += file.get('length') as number;
+  for (let index = 0; index < files.length; index++) {
+    if (files.isStored(index)) size += files.lengthOf(index);
   }
   return size;
 }

@@ -11,7 +11,7 @@ import {
   type PublishOutcome,
   type StoredTorrent,
 } from '../../base/catalogue.ts';
-import { type CatalogueOperation, encodeCatalogue } from '../../base/log/catalogue-operations.ts';
+import { type CatalogueOperation, encodeCatalogue, readCatalogue } from '../../base/log/catalogue-operations.ts';
 import { BatchWriter, MAX_OPERATION_BYTES } from '../../base/log/operations.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { DEFAULT_LIMITS } from '../../swarms/swarm-table.ts';
@@ -83,6 +83,8 @@ export class CatalogueChanges {
     // The log holds in memory what the tables lack.
     for (; bytes && this.#options.shortages.tablesAreBehind(); mastership.require()) await pause(TABLES_POLL_MS);
     const encoded = encodeCatalogue(operation, bytes);
+    // In the log, an operation that cannot be read would stop every instance.
+    readCatalogue(encoded, 0);
     const writer = new BatchWriter(MAX_OPERATION_BYTES + encoded.length);
     writer.encoded(encoded, encoded.length);
     return await mastership.propose(writer);

@@ -7,6 +7,7 @@
  */
 
 import { dayOf, type StoredTorrent } from '../catalogue.ts';
+import { type Check, isCount, isText, listOf, matching, orNull, recordOf } from './json-checks.ts';
 import { BatchError, OP_CATALOGUE, operationLength, viewOf } from './operations.ts';
 
 export type CatalogueOperation =
@@ -61,7 +62,7 @@ export function readCatalogue(batch: Uint8Array, at: number): { operation: Catal
     if (batch[at + 1] !== VERSION) throw new RangeError('another version');
     const jsonLength = viewOf(batch).getUint32(at + JSON_LENGTH, true);
     const operation = JSON.parse(new TextDecoder().decode(body.subarray(0, jsonLength)));
-    if (!TYPES.has(operation.type)) throw new RangeError('another type');
+    if (!CHECKS.get(operation.type)?.(operation)) throw new RangeError('another type, or other fields');
     return { operation, bytes: body.subarray(jsonLength) };
   } catch (cause) {
     const problem = `the catalogue's operation at byte ${at} is unknown to this version; upgrade the program`;
@@ -69,7 +70,27 @@ export function readCatalogue(batch: Uint8Array, at: number): { operation: Catal
   }
 }
 
-const TYPES = new Set<CatalogueOperation['type']>(['part', 'publish', 'retire', 'announce-urls', 'day']);
+const isSha1 = matching(/^[0-9a-f]{40}$/);
+const isTorrent = recordOf({
+  sha1: isSha1,
+  sha256: orNull(matching(/^[0-9a-f]{64}$/)),
+  name: isText,
+  size: isCount,
+  comment: orNull(isText),
+  trackers: listOf(listOf(isText)),
+  webSeeds: listOf(isText),
+  bytes: isCount,
+  trackersAt: isCount,
+  digest: matching(/^[0-9a-f]{16}$/),
+});
+const PLACE = { draft: isCount, at: isCount };
+const CHECKS = new Map<CatalogueOperation['type'], Check>([
+  ['part', recordOf(PLACE)],
+  ['publish', recordOf({ ...PLACE, torrent: isTorrent, unixMs: isCount })],
+  ['retire', recordOf({ sha1: isSha1, unixMs: isCount })],
+  ['announce-urls', recordOf({ urls: listOf(isText) })],
+  ['day', recordOf({ day: isCount })],
+]);
 
 /**
  * Returns the head after an operation, or undefined if replicas must ignore the operation.

@@ -5,6 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { CORRECTABLE, type Site, type SiteContent, type TotalsChange, type User } from '../user-records.ts';
+import { type Check, isCount, isFlag, isText, listOf, optional, orNull, recordOf } from './json-checks.ts';
 import { completeChange, KIND_LEVEL_3_CHANGE, KIND_LEVEL_3_REPORT } from './old-operations.ts';
 import { BatchError, OP_PRIVATE, PRIVATE_HEAD_BYTES } from './operations.ts';
 
@@ -73,17 +74,7 @@ export function unreadable(at: number): BatchError {
   return new BatchError(`the private operation at byte ${at} is unknown to this version; upgrade the program`);
 }
 
-// Checked without zod, which the threads that apply the log would otherwise have to load.
-type Check = (value: unknown) => boolean;
-export const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
-const isText: Check = (value) => typeof value === 'string';
-const isFlag: Check = (value) => typeof value === 'boolean';
 const isFactor: Check = (value) => Number.isFinite(value) && (value as number) >= 0;
-const orNull = (check: Check) => (value: unknown) => value === null || check(value);
-const listOf = (check: Check) => (value: unknown) => Array.isArray(value) && value.every(check);
-const recordOf = (checks: Record<string, Check>) => (value: unknown) =>
-  value instanceof Object && Object.entries(checks).every(([name, check]) => check(Reflect.get(value, name)));
-const optional = (check: Check) => (value: unknown) => value === undefined || check(value);
 const isTotalsChange = recordOf({
   user: isText,
   sha1: isText,

@@ -12,9 +12,10 @@
 
 import { EVENT_NONE, PEER_ID_BYTES } from '../../../bittorrent/bep15.ts';
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
+import { isCount } from './json-checks.ts';
 import { KIND_LEVEL_3_REPORT } from './old-operations.ts';
 import { ADDRESS_BYTES_4, ADDRESS_BYTES_6, type BatchWriter, OP_PRIVATE, PRIVATE_HEAD_BYTES } from './operations.ts';
-import { isCount, KIND, KIND_DEPARTURE, KIND_REPORT, LENGTH, lengthOf, unreadable } from './private-operations.ts';
+import { KIND, KIND_DEPARTURE, KIND_REPORT, LENGTH, lengthOf, unreadable } from './private-operations.ts';
 
 /** Names one client. Texts of bytes have a character for each byte. */
 export interface ClientKey {

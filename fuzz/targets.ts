@@ -8,6 +8,8 @@ import { blobMessages } from './targets/blob-messages.ts';
 import { brokerMessages } from './targets/broker-messages.ts';
 import { byteRanges } from './targets/byte-ranges.ts';
 import { calendar } from './targets/calendar.ts';
+import { catalogueBatches } from './targets/catalogue-batches.ts';
+import { catalogueRequests } from './targets/catalogue-requests.ts';
 import { channelMessages } from './targets/channel-messages.ts';
 import { compressedBlocks } from './targets/compressed-blocks.ts';
 import { consensusMessages } from './targets/consensus-messages.ts';
@@ -15,6 +17,7 @@ import { contentOffers } from './targets/content-offers.ts';
 import { encryptedHandshakes } from './targets/encrypted-handshakes.ts';
 import { etcdValues } from './targets/etcd-values.ts';
 import { extendedMessages } from './targets/extended-messages.ts';
+import { catalogueChanges, feeds } from './targets/feeds.ts';
 import { forwardedMessages } from './targets/forwarded-messages.ts';
 import { hashRecords } from './targets/hash-records.ts';
 import { httpQueries } from './targets/http-queries.ts';
@@ -43,6 +46,7 @@ import { partialPieces } from './targets/partial-pieces.ts';
 import { peerWire } from './targets/peer-wire.ts';
 import { passkeyLists, privateBatches, privateRequests } from './targets/private-trackers.ts';
 import { proxiedClients } from './targets/proxied-clients.ts';
+import { publishedTorrents } from './targets/published-torrents.ts';
 import { rangeReplies } from './targets/range-replies.ts';
 import { sealedDatagrams } from './targets/sealed-datagrams.ts';
 import { serviceRecords } from './targets/service-records.ts';
@@ -72,6 +76,9 @@ export const TARGETS: readonly Target[] = [
   earlyBacklog,
   brokerMessages,
   byteRanges,
+  catalogueBatches,
+  catalogueChanges,
+  catalogueRequests,
   consensusMessages,
   encryptedHandshakes,
   contentOffers,
@@ -79,6 +86,7 @@ export const TARGETS: readonly Target[] = [
   channelMessages,
   etcdValues,
   extendedMessages,
+  feeds,
   forwardedMessages,
   httpQueries,
   httpReplies,
@@ -104,6 +112,7 @@ export const TARGETS: readonly Target[] = [
   privateBatches,
   privateRequests,
   proxiedClients,
+  publishedTorrents,
   rangeReplies,
   sealedDatagrams,
   serviceRecords,

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import {
   BatchError,
   BatchWriter,
+  FLAG_COMPLETED,
+  FLAG_FINISHED,
   FLAG_IPV6,
   OP_ADMISSION_ADD,
   OP_ADMISSION_REMOVE,
@@ -11,7 +13,7 @@ import {
 import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
 import { TrackerState } from '../../src/tracker/state/tracker-state.ts';
 import { writeExpire } from '../../src/tracker/testing/write-old-operations.ts';
-import { anyBytes, exactBytes } from '../odd-values.ts';
+import { anyBytes, anyNumber, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** Shared by all inputs, because its tables are large. */
@@ -28,7 +30,7 @@ export const logBatches: Target = {
     const hashes = [exactBytes(random, 20), exactBytes(random, 20)];
     for (let left = random.integer(0, 12); left > 0; left--) {
       const hash = random.pick(hashes);
-      const flags = random.integer(0, 3);
+      const flags = random.integer(0, FLAG_IPV6 | FLAG_COMPLETED | FLAG_FINISHED);
       const address = exactBytes(random, flags & FLAG_IPV6 ? 18 : 6);
       random.pick([
         () => writer.peer(random.pick([OP_ANNOUNCE, OP_TOUCH]), flags, hash, 0, address, 0, random.integer(0, 3)),
@@ -44,6 +46,7 @@ export const logBatches: Target = {
           const operations = Buffer.concat([Uint8Array.of(OP_ADMISSION_ADD, 1), hash]);
           writer.draft({ draft: random.integer(1, 2), isFirst, isLast, operations });
         },
+        () => writer.downloader(anyNumber(random)),
         () => writer.secret(exactBytes(random, 16)),
       ])();
     }

@@ -29,7 +29,7 @@ export const FeedSchema = z
       .meta({ description: 'The first 100 torrents that could not be added or removed' }),
     kept: z.array(z.string()).meta({ description: 'The first 100 paths that removals of retired torrents have left' }),
   })
-  .meta({ id: 'Feed' });
+  .meta({ id: 'FollowedFeed' });
 export type FeedView = z.infer<typeof FeedSchema>;
 
 export const FeedsSchema = z.object({ feeds: z.array(FeedSchema) }).meta({ id: 'Feeds' });

@@ -123,6 +123,52 @@ test('a private tracker gets a private torrent without the passkey of its seeder
   assert.deepEqual([info.isPrivate, trackers], [true, [[`${instance.url}/${visitor}/announce`]]]);
 });
 
+test('what would leak, or be no release, is refused and replaces nothing', async () => {
+  await using instance = await startSwarmkeeper();
+  await new TrackerApi(instance).ready();
+  await using user = await Operator.of(instance);
+  const good = user.write('out/image');
+  const key = user.write('out/server.key', '-----BEGIN PRIVATE KEY-----');
+  const passkey = ['--passkey-file', user.write('passkey', 'a'.repeat(32))];
+  const refusal = async (...args: string[]) =>
+    (await user.change('publish', ...args, '--replace')).events('error')[0]?.code;
+  succeeded(await user.change('publish', good));
+  user.write('holes/a');
+  user.write('holes/back\\slash');
+
+  const codes = await Promise.all([
+    refusal(good, key),
+    refusal(good, ...passkey),
+    refusal(user.write('a.torrent', newTorrent('image')), ...passkey),
+    refusal(user.write('failed/image', '')),
+    refusal(user.path('holes')),
+  ]);
+  assert.deepEqual(codes, ['SECRET', 'NOT_PRIVATE', 'NOT_PRIVATE', 'BAD_TORRENT', 'INCOMPLETE']);
+  for (const listed of [await user.ask('contents', '--published', '--json'), await user.tell('list', '--json')]) {
+    assert.deepEqual(
+      listed.events().map(({ name, size }) => [name, size]),
+      [['image', 100_000]],
+    );
+  }
+  succeeded(await user.change('publish', key, '--include', key));
+});
+
+test('files that are published again as private lose their public torrent, unless the user shares it', async () => {
+  await using instance = await startSwarmkeeper();
+  await new TrackerApi(instance).ready();
+  await using user = await Operator.of(instance);
+  const [film, own] = [user.write('film'), user.write('own')];
+  succeeded(await user.change('publish', film));
+  succeeded(await user.tell('share', own, '--background'));
+  assert.match(succeeded(await user.ask('site', '--mode', 'private')).stderr, /to anybody/);
+  const [{ passkey }] = succeeded(await user.ask('users', 'add', 'seeder', '--json')).events('changed');
+
+  const { stderr } = succeeded(await user.change('publish', film, own, '--passkey-file', user.write('key', passkey)));
+  assert.match(stderr, /own: your peer also shares these files without a passkey/);
+  const listed = (await user.tell('list', '--json')).events().map(({ name, isPrivate }) => `${name} ${isPrivate}`);
+  assert.deepEqual(listed.sort(), ['film true', 'own false', 'own true']);
+});
+
 test('a long list is published through the death of the master', async () => {
   const count = 200;
   await using cluster = await startCluster();

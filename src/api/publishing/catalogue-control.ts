@@ -8,7 +8,8 @@ export interface Catalogue {
   publish(torrent: Uint8Array): Promise<Publication>;
   /**
    * Makes the torrent of a file or folder, and publishes it. Resolves once the peer seeds it at the cluster. The peer no
-   * longer seeds an earlier version from the same path. Rejects with NEEDS_PASSKEY or NOT_SEEDING, and as `share`.
+   * longer seeds an earlier version from the same path. Rejects with NEEDS_PASSKEY, NOT_PRIVATE, INCOMPLETE or NOT_SEEDING,
+   * and as `share`.
    */
   publishPath(path: string, peer: PeerControl, options?: PublishPathOptions): Promise<PathPublication>;
   /** Takes a torrent out of the catalogue. Peers keep it until you `remove` it there. Rejects with NOT_FOUND. */
@@ -52,7 +53,7 @@ export interface Publication extends Retirement {
 }
 
 export interface PathPublication extends Publication {
-  /** What the torrent of a folder lacks. */
+  /** What was excluded from the torrent of a folder, such as secrets. */
   readonly leftOut: readonly LeftOut[];
 }
 

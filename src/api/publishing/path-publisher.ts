@@ -8,7 +8,8 @@ import { MAX_COMMENT_CHARACTERS } from '../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { pathOf, withCopies } from '../../sharing/base/listed-entries.ts';
-import type { ContentStatus, PeerControl, SharedContent } from '../../sharing/base/peer-control.ts';
+import type { ContentStatus, LeftOut, PeerControl, SharedContent } from '../../sharing/base/peer-control.ts';
+import { firstPaths, isMissing } from '../../sharing/items/share/left-out.ts';
 import { type CatalogueClient, type ChangeOptions, requireTorrentSize } from './catalogue-client.ts';
 import type { PathPublication, Publication, PublishPathOptions } from './catalogue-control.ts';
 import type { SeedingRules } from './seeding-rules.ts';
@@ -47,7 +48,7 @@ export class PathPublisher {
     this.#before = new Set(before.map(({ id }) => id));
   }
 
-  /** @throws as `requireFields`, `PeerControl.share`, `CatalogueClient.publish` and `untilSeeding` */
+  /** @throws as `requireFields`, `requireWhole`, `PeerControl.share`, `CatalogueClient.publish` and `untilSeeding` */
   async publish(path: string, options: PathOptions): Promise<PathPublication> {
     const { client, peer } = this.#parts;
     requireFields(options);
@@ -58,7 +59,8 @@ export class PathPublisher {
     const publication = await this.#publishShared(content, options);
     const sinceMs = publication.outcome === 'added' ? begunMs : 0;
     await untilSeeding({ client, peer, sha1, sinceMs, signal: options.signal });
-    const warnings = [...publication.warnings, ...(await this.#warningsOf(content))];
+    const ofTwin = await this.#endPublicTwin(content);
+    const warnings = [...publication.warnings, ...ofTwin, ...(await this.#warningsOf(content))];
     return { ...publication, torrent: await client.torrent(sha1), warnings, leftOut };
   }
 
@@ -77,11 +79,12 @@ export class PathPublisher {
     return content;
   }
 
-  /** If the cluster refuses a new item, the peer must not keep offering it. */
-  async #publishShared({ id, sha1 }: SharedContent, options: PathOptions): Promise<Publication> {
+  /** If a new item is refused, the peer must not keep offering it. */
+  async #publishShared({ id, sha1, leftOut }: SharedContent, options: PathOptions): Promise<Publication> {
     const { client, peer } = this.#parts;
     const { webSeeds = [], comment, wait } = options;
     try {
+      requireWhole(leftOut);
       const shared = await peer.torrent(sha1);
       requireTorrentSize(shared.length);
       // Without the peer's trackers, which may contain its passkey.
@@ -91,6 +94,19 @@ export class PathPublisher {
       if (!this.#before.has(id)) await peer.remove(id);
       throw error;
     }
+  }
+
+  /** A path has one content for each audience, and anybody can get the public one. Returns what the user must know. */
+  async #endPublicTwin({ id }: SharedContent): Promise<string[]> {
+    const { peer, rules, notes } = this.#parts;
+    if (!rules.isPrivate || !this.#before.has(id)) return [];
+    const twin = (await peer.list()).find((each) => each.id === id && !each.isPrivate);
+    if (!twin) return [];
+    if (!notes.has(id)) {
+      return [`your peer also shares these files without a passkey; \`swarmkeeper remove ${twin.sha1}\` ends that`];
+    }
+    await peer.remove(twin.sha1);
+    return [`your peer no longer seeds ${twin.sha1}, the torrent of these files that needs no passkey`];
   }
 
   async #warningsOf(content: SharedContent): Promise<string[]> {
@@ -110,6 +126,16 @@ export class PathPublisher {
     const { trackers } = parseMagnet(magnet);
     return this.#parts.rules.trackers.some((url) => !trackers.includes(url));
   }
+}
+
+/** Seeders fetch a release immediately, so it cannot be repaired afterwards. @throws {CodedError} INCOMPLETE */
+function requireWhole(leftOut: readonly LeftOut[]): void {
+  const missing = leftOut.filter(isMissing).map(({ path }) => path);
+  if (missing.length === 0) return;
+  throw new CodedError(
+    'INCOMPLETE',
+    `not published, because it would lack ${firstPaths(missing)}; repair or exclude that`,
+  );
 }
 
 /** Clients would ignore the web seed, or cut the comment. @throws {CodedError} BAD_REQUEST */

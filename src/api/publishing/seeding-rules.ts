@@ -12,10 +12,13 @@ export interface SeedingRules {
 
 const WHOLE_PASSKEY = new RegExp(`^${PASSKEY_PATTERN}$`);
 
-/** @throws {CodedError} NEEDS_PASSKEY, BAD_PASSKEY */
+/** @throws {CodedError} NEEDS_PASSKEY, BAD_PASSKEY, NOT_PRIVATE */
 export async function seedingRules(client: CatalogueClient, passkey: string | undefined): Promise<SeedingRules> {
   const { announceUrls: urls } = await client.cluster();
-  if (!needPasskey(urls)) return { trackers: urls, isPrivate: false };
+  if (!needPasskey(urls)) {
+    if (passkey === undefined) return { trackers: urls, isPrivate: false };
+    throw new CodedError('NOT_PRIVATE', 'you gave a passkey, but this tracker is open, so everybody could download');
+  }
   if (passkey === undefined) {
     throw new CodedError('NEEDS_PASSKEY', 'the tracker is private, so your peer needs a passkey to seed');
   }

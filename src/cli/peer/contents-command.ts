@@ -10,7 +10,7 @@ import {
   type TrackerClientOptions,
   trackerToAsk,
 } from '../tracker-client/client-options.ts';
-import { readableInstance, readingCommand, trackerToRead } from '../tracker-client/read-access.ts';
+import { catalogueToRead, readableInstance, readingCommand } from '../tracker-client/read-access.ts';
 import { CONTENT_COLUMNS, contentLines, type Listed, MAX_TABLE_ROWS } from './content-lines.ts';
 
 /** The values of `--sort`, and their names in the API. */
@@ -53,7 +53,7 @@ export function contentsCommand() {
       const { published, retired, sort, dailyDownloads } = options;
       if (published || retired || dailyDownloads || sort?.endsWith('downloads')) {
         const { printDailyDownloads, printPublished } = await import('./published-list.ts');
-        const instance = await trackerToRead(options);
+        const instance = await catalogueToRead(options);
         if (dailyDownloads) return await printDailyDownloads(instance);
         const state = retired ? (published ? 'all' : 'retired') : 'published';
         const order = sort === 'name' ? 'asc' : 'desc';

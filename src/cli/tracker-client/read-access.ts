@@ -1,7 +1,7 @@
 import { ADMIN_TOKEN_VARIABLE, adminToken, VIEWER_TOKEN_VARIABLE, viewerToken } from '../options/access-tokens.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
-import { instanceBeside, trackerClientCommand, trackerToAsk } from './client-options.ts';
+import { instanceBeside, trackerClientCommand, trackerToAsk, trackerToChange } from './client-options.ts';
 
 export const ADMIN_TOKEN_OPTION = [
   '--admin-token-file <file>',
@@ -24,6 +24,11 @@ type ReadingOptions = OptionsOf<typeof readingCommand> & { readonly config?: str
 export async function trackerToRead(options: ReadingOptions): Promise<TrackerAddress> {
   const found = await trackerToAsk(options);
   return await readableInstance(found, options, await instanceBeside(found, options));
+}
+
+/** Like `trackerToRead`, for the instance that `publish` would change. A group may have several clusters. */
+export async function catalogueToRead(options: ReadingOptions): Promise<TrackerAddress> {
+  return await readableInstance(await trackerToChange(options), options, undefined);
 }
 
 /**

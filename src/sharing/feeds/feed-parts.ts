@@ -19,6 +19,8 @@ export interface FeedParts {
   isInUse(sha1: string): boolean;
   /** Returns the absolute paths of the files that `remove` would leave, if it would delete any. */
   keptByRemoval(sha1: string): Promise<string[]>;
+  /** Returns the absolute paths of the unfinished files that the peer has created for a content. */
+  unfinishedFiles(sha1: string): Promise<string[]>;
   /** Removes a content, and deletes the unchanged files that the peer has created for it. */
   remove(sha1: string): Promise<void>;
   notify(notice: FeedNotice): void;

@@ -98,13 +98,22 @@ describe('feeds', { concurrency: true }, () => {
       await user.release({ 'notes.txt': 'theirs' }),
       await user.release({ 'docs/a': 'theirs', 'docs/b': 'B' }),
       await user.release({ 'log.txt': 'begin, end' }),
+      await user.release({ 'big.iso': 'n'.repeat(200_000) }),
+      await user.release({ 'set/a': 'A'.repeat(99_000), 'set/b': 'B', 'set/c': 'C'.repeat(99_000) }),
     ];
-    const mine = { 'image.iso': 'Tuesday', 'notes.txt': 'my own', 'docs/a': 'my own', 'log.txt': 'begin' };
+    const mine = {
+      'image.iso': 'Tuesday',
+      'notes.txt': 'my own',
+      'docs/a': 'my own',
+      'log.txt': 'begin',
+      'big.iso': 'o'.repeat(200_000),
+      'set/b': 'b',
+    };
     for (const [path, text] of Object.entries(mine)) await user.room.write(`seeds/${path}`, text);
     for (const release of releases) catalogue.publish(release);
     await user.peer.followFeed(site.url());
     await user.seeds(...releases);
-    const [monday, , wednesday, notes, docs, log] = releases.map(({ sha1 }) => sha1.slice(0, 10));
+    const [monday, , wednesday, notes, docs, log, big, set] = releases.map(({ sha1 }) => sha1.slice(0, 10));
     await user.assertFiles({
       ...mine,
       [`${monday}/image.iso`]: 'Monday',
@@ -113,6 +122,10 @@ describe('feeds', { concurrency: true }, () => {
       [`${docs}/docs/a`]: 'theirs',
       [`${docs}/docs/b`]: 'B',
       [`${log}/log.txt`]: 'begin, end',
+      [`${big}/big.iso`]: 'n'.repeat(200_000),
+      [`${set}/set/a`]: 'A'.repeat(99_000),
+      [`${set}/set/b`]: 'B',
+      [`${set}/set/c`]: 'C'.repeat(99_000),
     });
     assert.equal((await user.status(releases[1]))?.downloaded, 0);
   });

@@ -8,6 +8,7 @@ import { foldCase } from '../../bittorrent/torrent-paths.ts';
 import type { PeerContent } from '../../peer/content/peer-content.ts';
 import type { WantedContent } from '../../peer/content/wanted-content.ts';
 import { visibleName } from '../../peer/store/database/saved-name.ts';
+import { removeFile } from '../../runtime/files/remove-file.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import { PeerError } from '../base/peer-error.ts';
 import type { FeedParts } from './feed-parts.ts';
@@ -49,7 +50,9 @@ export class Placement {
     const { contents } = this.#parts;
     return this.#moves.run(sha1, async () => {
       if (!this.isBlocked(contents.get(sha1), folder)) return;
+      const unfinished = await this.#parts.unfinishedFiles(sha1);
       await contents.resume(sha1, { folder: await this.#subfolder(folder, sha1) });
+      for (const path of unfinished) removeFile(path);
     });
   }
 

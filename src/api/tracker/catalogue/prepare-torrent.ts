@@ -26,6 +26,8 @@ export function prepareTorrent(upload: Uint8Array, { isPrivate, isOwn }: Prepara
   const split = readTorrent(upload);
   const { name, size, bare: file, trackersAt } = split;
   if (name.length > MAX_NAME_CHARACTERS) throw badTorrent(`its name has more than ${MAX_NAME_CHARACTERS} characters`);
+  // The sign of a failed build. It must not replace a good release.
+  if (size === 0) throw new ApiError(400, 'BAD_TORRENT', 'there is nothing to download: its size is 0 bytes');
   const foreign = split.trackers.map((tier) => tier.filter((url) => !isOwn(url)));
   const trackers = foreign.map((tier) => tier.filter((url) => !mayHaveSecret(url))).filter((tier) => tier.length > 0);
   const warnings = foreign

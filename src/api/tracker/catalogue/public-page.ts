@@ -98,7 +98,7 @@ function row(entry: CountedEntry, links: Links): Markup {
   const name = visibleText(entry.name);
   const comment = visibleText(entry.comment?.replaceAll(/\s+/g, ' ') ?? '');
   const date = new Date(entry.publishedAt).toISOString();
-  const day = html`<time datetime="${date}">${date.slice(0, 10)}</time>`;
+  const day = html`<time datetime="${date}">${date.slice(0, 10)} ${date.slice(11, 16)} UTC</time>`;
   return html`
     <li>
       <div class="about">

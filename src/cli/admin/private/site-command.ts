@@ -1,5 +1,6 @@
 import { Option } from '@commander-js/extra-typings';
 import { AdmissionSchema } from '../../../api/admission-schemas.ts';
+import { TorrentsSchema } from '../../../api/catalogue-schemas.ts';
 import { FactorsPageSchema, type SiteChange, type SiteContent, SiteSchema } from '../../../api/private-schemas.ts';
 import { ContentDetailSchema } from '../../../api/schemas.ts';
 import { CommandError } from '../../command-error.ts';
@@ -94,7 +95,9 @@ export function siteCommand() {
       } else if (removeContent !== undefined) {
         await remove(client, removeContent, reason, json);
       } else if (Object.values(change).some((value) => value !== undefined)) {
+        const isClosing = change.isPrivate && !(await client.read('site', SiteSchema)).isPrivate;
         await client.change('site', change);
+        if (isClosing) await warnOfOpenReleases(client);
         warnOfUnusualPrefixes([...(options.clients ?? []), ...(options.deniedClients ?? [])]);
       }
       await show(client, json);
@@ -166,6 +169,19 @@ async function isAnnounced(client: SiteClient, sha1: string): Promise<boolean> {
     if ((error as CommandError).code === 'NOT_FOUND') return false;
     throw error;
   }
+}
+
+async function warnOfOpenReleases(client: SiteClient): Promise<void> {
+  try {
+    if ((await client.read('torrents?limit=1', TorrentsSchema)).total === 0) return;
+  } catch (error) {
+    // An instance of feature level 5 has no catalogue.
+    if ((error as CommandError).code === 'NOT_FOUND') return;
+    throw error;
+  }
+  printError(
+    'Seeders still give the torrents that are published already to anybody. To make one private, publish its files again with --passkey-file and --replace.',
+  );
 }
 
 /** People write the name of a program, which is not how its peer IDs begin. */

@@ -2,7 +2,7 @@ import { StatedUrlsSchema } from '../../../api/catalogue-schemas.ts';
 import type { CatalogueClient } from '../../../api/publishing/catalogue-client.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { catalogueAt } from '../../tracker-client/catalogue-at.ts';
-import { readingCommand, trackerToRead } from '../../tracker-client/read-access.ts';
+import { catalogueToRead, readingCommand } from '../../tracker-client/read-access.ts';
 import { adminCatalogue, requireEverywhere } from './admin-catalogue.ts';
 
 export function announceUrlsCommand() {
@@ -20,7 +20,7 @@ export function announceUrlsCommand() {
     )
     .action(async (urls, { clear = false, json = false, ...options }, command) => {
       if (clear && urls.length > 0) command.error('error: give URLs or --clear, not both');
-      if (!clear && urls.length === 0) return await show(catalogueAt(await trackerToRead(options)), json);
+      if (!clear && urls.length === 0) return await show(catalogueAt(await catalogueToRead(options)), json);
       const client = await adminCatalogue(options);
       await client.ask('announce-urls', StatedUrlsSchema, { method: 'PUT', body: { urls } });
       await requireEverywhere(client);

@@ -21,7 +21,8 @@ export async function allValues(
 ): Promise<string[]> {
   // An empty variable in a script must not stand for the current folder.
   if (typed.includes('')) command.error('error: an argument is empty');
-  const listed = fromFile === undefined ? [] : eachLine(await readListFile(fromFile)).filter((line) => line !== '');
+  const listed =
+    fromFile === undefined ? [] : eachLine(await readListFile(fromFile)).filter((line) => line.trim() !== '');
   const all = [...typed, ...listed];
   if (all.length > 0) return all;
   return command.error(fromFile === undefined ? `error: say what to ${command.name()}` : `error: ${fromFile} is empty`);

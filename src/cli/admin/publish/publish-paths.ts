@@ -17,7 +17,7 @@ import { adminCatalogue, REQUESTS_AT_ONCE, requireEverywhere } from './admin-cat
 import { replaceNamesakes, tellOfNamesakes } from './namesakes.ts';
 import type { PublishOptions } from './publish-options.ts';
 import { sourcesAmong } from './publish-sources.ts';
-import { type Publishing, SeedingPeer } from './seeding-peer.ts';
+import { type Publishing, rulesOf, SeedingPeer } from './seeding-peer.ts';
 import { errorAbout, readTorrentFile } from './torrent-file.ts';
 import { type Release, waitForSeeders } from './wait-for-seeders.ts';
 
@@ -58,7 +58,9 @@ export async function publishPaths(
   const publishing = { client, options, view, signal: stop.signal };
   let peer: SeedingPeer | undefined;
   try {
-    peer = sources.size > 0 ? await SeedingPeer.open(publishing, command) : undefined;
+    // Whoever gives a passkey expects a private tracker, also for torrent files.
+    const rules = sources.size > 0 || options.passkeyFile !== undefined ? await rulesOf(publishing) : undefined;
+    peer = sources.size > 0 ? await SeedingPeer.open(publishing, rules!, command) : undefined;
     const publish = async (path: string) =>
       sources.has(path)
         ? await peer!.publish(path)
@@ -66,7 +68,6 @@ export async function publishPaths(
     const { published, failure } = await publishEach(paths, publish, publishing);
     if (published.size > 0) await requireEverywhere(client);
     if (failure) throw failure;
-    peer?.leftOut.requireNoneMissing();
     const releases = [...new Map(published.values().map((each) => [each.sha1, each])).values()];
     if (options.waitFor !== undefined) {
       const port = peer?.port ?? (await findPeerNote(await dataOfPeer(options)))?.peerPort;

@@ -1,23 +1,23 @@
 // Sorts and checks the paths of `publish`, before it contacts the cluster.
 
 import { statSync } from 'node:fs';
-import { basename } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { requireFields } from '../../../api/publishing/path-publisher.ts';
 import { realFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
 import { pathInside } from '../../../sharing/items/share/exclusions/named-paths.ts';
-import { isSecretName } from '../../../sharing/items/share/previews/scan-path.ts';
+import { isSecretPath } from '../../../sharing/items/share/previews/scan-path.ts';
 import { CommandError } from '../../command-error.ts';
 import { isTyped } from '../../options/configuration.ts';
-import { requireIncluded } from '../../peer/share/included-paths.ts';
-import { printError, shownPath } from '../../terminal/output.ts';
+import { includedIn, requireIncluded } from '../../peer/share/included-paths.ts';
+import { formatCommand } from '../../terminal/format-command.ts';
+import { shownPath } from '../../terminal/output.ts';
 import type { PublishOptions } from './publish-options.ts';
 import { hasTorrentName } from './torrent-file.ts';
 
 /**
  * Returns the files and folders that need a torrent. The other paths are torrent files, or cannot be read.
  * @param paths absolute
- * @throws {CommanderError}; {CommandError} OWN_DATA; as `requireFields`
+ * @throws {CommanderError}; {CommandError} OWN_DATA, SECRET; as `requireFields`
  */
 export function sourcesAmong(
   paths: readonly string[],
@@ -33,9 +33,17 @@ export function sourcesAmong(
   if (sources.size === 0) return sources;
   requireFields({ comment: options.comment });
   requireIncluded([...sources], options.include ?? [], command);
-  for (const secret of [options.passkeyFile, options.adminTokenFile]) if (secret) refuseSecret(secret, sources);
-  for (const path of sources.values().filter((each) => isSecretName(basename(each)))) {
-    printError(`swarmkeeper: ${shownPath(path)} looks like a secret, and is published because you named it`);
+  for (const file of [options.passkeyFile, options.adminTokenFile]) if (file) refuseSecret(file, sources);
+  // `publish *` names secrets too, and a release cannot be taken back.
+  const secret = sources
+    .values()
+    .find((path) => isSecretPath(path) && !includedIn(path, options.include).includes(path));
+  if (secret !== undefined) {
+    const option = formatCommand(['--include', shownPath(secret)]);
+    throw new CommandError(
+      'SECRET',
+      `${shownPath(secret)} looks like a secret; to publish it all the same, add ${option}`,
+    );
   }
   return sources;
 }

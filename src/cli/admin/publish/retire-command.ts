@@ -1,3 +1,4 @@
+import { printError } from '../../terminal/output.ts';
 import { allValues, catalogueCommand } from './catalogue-options.ts';
 
 export function retireCommand() {
@@ -6,7 +7,8 @@ export function retireCommand() {
     .argument('[torrent...]', 'Names, info hashes, magnet links or torrent files')
     .addHelpText(
       'after',
-      '\nIt also ends the seeding that `swarmkeeper publish` began on this machine.\n' +
+      '\nIt also ends the seeding that `swarmkeeper publish` began on this machine. Other seeders continue,\n' +
+        'unless they follow the feed with --remove-retired.\n' +
         '\nExample:\n  swarmkeeper retire release-1.iso',
     )
     .action(async (typed, options, command) => {
@@ -19,5 +21,10 @@ export function retireCommand() {
       const torrents = await namedTorrents(texts, client);
       const view = new TransferView(options.json === true);
       await retireTorrents(torrents, { client, options, view }).finally(() => view.close());
+      if (!options.json && torrents.some(({ seeders }) => seeders > 0)) {
+        printError(
+          'Other seeders may still offer this. `swarmkeeper admission block SHA1` makes the tracker refuse it.',
+        );
+      }
     });
 }

@@ -14,8 +14,8 @@ import { isTyped, variableFor } from '../../options/configuration.ts';
 import { type PeerSettings, peerSettings } from '../../peer/peer-settings.ts';
 import { backgroundPeer } from '../../peer/running/background-peer.ts';
 import { dataOfPeer } from '../../peer/running/peer-data.ts';
-import { LeftOutFiles } from '../../peer/send/left-out-files.ts';
 import { choicesFor } from '../../peer/share/included-paths.ts';
+import { tellLeftOut } from '../../peer/view/left-out-lines.ts';
 import type { TransferView } from '../../peer/view/transfer-view.ts';
 import { START_ENVIRONMENT } from '../../start-environment.ts';
 import { readListFile } from '../list-file.ts';
@@ -33,15 +33,13 @@ export interface Publishing {
 }
 
 export class SeedingPeer {
-  readonly leftOut: LeftOutFiles;
   readonly #publishing: Publishing;
   readonly #running: RunningPeer;
   readonly #publisher: PathPublisher;
 
-  /** Starts the peer if necessary. @throws as `seedingRules` and `backgroundPeer` */
-  static async open(publishing: Publishing, command: CommandUnknownOpts): Promise<SeedingPeer> {
+  /** Starts the peer if necessary. @throws as `backgroundPeer` */
+  static async open(publishing: Publishing, rules: SeedingRules, command: CommandUnknownOpts): Promise<SeedingPeer> {
     const { client, options, view, signal } = publishing;
-    const rules = await rulesOf(publishing);
     const data = await dataOfPeer(options);
     const running =
       (await findPeer(data)) ?? (await backgroundPeer({ ...options, signal }, startSettings(command, options), view));
@@ -62,7 +60,6 @@ export class SeedingPeer {
     this.#publishing = publishing;
     this.#running = running;
     this.#publisher = publisher;
-    this.leftOut = new LeftOutFiles(publishing.view);
   }
 
   /** Its port for other peers. */
@@ -76,7 +73,7 @@ export class SeedingPeer {
     const row = view.hashing(basename(path));
     const onShared = (content: SharedContent) => {
       row.end();
-      this.leftOut.tell(path, content);
+      tellLeftOut(path, content, view);
     };
     const fields = { webSeeds: options.webSeed, comment: options.comment };
     const listeners = { onFound: row.found, onProgress: row.progress, onShared };
@@ -90,7 +87,8 @@ export class SeedingPeer {
   }
 }
 
-async function rulesOf({ client, options: { passkeyFile } }: Publishing): Promise<SeedingRules> {
+/** @throws as `seedingRules` */
+export async function rulesOf({ client, options: { passkeyFile } }: Publishing): Promise<SeedingRules> {
   const passkey = passkeyFile === undefined ? undefined : (await readListFile(passkeyFile)).trim();
   try {
     return await seedingRules(client, passkey);

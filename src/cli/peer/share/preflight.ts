@@ -1,8 +1,7 @@
-import { basename } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { Scope } from '../../../runtime/scope.ts';
-import { isSecretName } from '../../../sharing/items/share/previews/scan-path.ts';
+import { isSecretPath } from '../../../sharing/items/share/previews/scan-path.ts';
 import { printError, shownPath } from '../../terminal/output.ts';
 import { warnOfExclusions } from './exclusion-warnings.ts';
 import { requireIncluded } from './included-paths.ts';
@@ -41,7 +40,7 @@ export async function preflight(
 
 /** `share *` names them too. */
 function warnOfNamedSecrets(paths: readonly string[]): void {
-  for (const path of paths.filter((each) => isSecretName(basename(each)))) {
+  for (const path of paths.filter(isSecretPath)) {
     printError(`swarmkeeper: ${shownPath(path)} looks like a secret, and is shared because you named it`);
   }
 }

@@ -22,8 +22,8 @@ const OWN_ENTRIES = [
 /** The files that those entries hold for the user. */
 const FOR_THE_USER = /^(?:(?:by-machine\/[^/]+\/)?peer\/(?:uploads|downloads)(?:\/|$)|torrents\/)/;
 const PATH_KEYS = { name: /^places\.key(?:\.|$)/, bytes: 32n };
-/** A token can be any text, so only the name shows it. Operators copy these files to machines where no option names them. */
-const TOKENS = { suffix: '.token', maxBytes: 1_024n };
+/** A token or a passkey can be any text, so only the name shows it. Operators copy these files to machines where no option names them. */
+const TOKENS = { name: /\.(?:token|passkey)$/, maxBytes: 1_024n };
 /** The digits of a key, and a line end. */
 const BARE_KEY_BYTES = [64n, 65n, 66n];
 /** The backup of a tracker has the passkeys of its users. It is written for its owner alone, under any name. */
@@ -54,7 +54,7 @@ export class OwnDataCheck {
 
   isSecretFile(fullPath: string, stats: BigIntStats): boolean {
     if (this.#isKnown(stats) || isBackup(fullPath, stats)) return true;
-    if (fullPath.endsWith(TOKENS.suffix)) return stats.size <= TOKENS.maxBytes;
+    if (TOKENS.name.test(fullPath)) return stats.size <= TOKENS.maxBytes;
     if (stats.size === PATH_KEYS.bytes) return PATH_KEYS.name.test(basename(fullPath));
     // The digits alone could be a checksum.
     if (fullPath.endsWith('.key')) return keyIn(fullPath) !== undefined;

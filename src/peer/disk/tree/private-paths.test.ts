@@ -62,6 +62,21 @@ test('the configuration of a git repository is a secret only if it has a login',
   }
 });
 
+test('a file that is named like a key is a secret only if it has a private one', async () => {
+  const names = ['deploy_key', 'privkey.pem', 'server.key'];
+  const top = home(...names, 'seeder.passkey');
+  for (const [label, isSecret] of [
+    ['PRIVATE KEY', true],
+    ['RSA PRIVATE KEY', true],
+    ['OPENSSH PRIVATE KEY', true],
+    ['PUBLIC KEY', false],
+    ['CERTIFICATE', false],
+  ] as const) {
+    for (const name of names) writeFileSync(join(top, name), `Bag Attributes\r\n-----BEGIN ${label}-----\r\n`);
+    assert.deepEqual((await scan(top)).shared, [...(isSecret ? [] : names), 'task'], label);
+  }
+});
+
 test('a secret that cannot be read is excluded, not missing', async (t) => {
   const top = home('.env', '.ssh/config', 'admin.token');
   for (const name of ['.env', '.ssh', 'admin.token']) chmodSync(join(top, name), 0);

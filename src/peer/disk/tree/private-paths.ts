@@ -10,7 +10,7 @@ import { isReceived, type ReceivedItems, readReceived } from './received-items.t
 import type { LeftOutReason, ScanChoices } from './source.ts';
 import { namesBelow } from './source-links.ts';
 import { foldersAbove, Ticks } from './ticks.ts';
-import { hasGitLogin, isSecretName } from './well-known-secrets.ts';
+import { holdsSecret, isSecretName } from './well-known-secrets.ts';
 
 export type PrivateReason = Extract<LeftOutReason, 'own-data' | 'secret' | 'received'>;
 
@@ -48,7 +48,7 @@ export class PrivatePaths {
     if (isReceived(this.#received, fullPath, stats)) return 'received';
     if (originalsOf(name).some((each) => isReceived(this.#received, join(dirname(fullPath), each)))) return 'received';
     if (this.#choices.isSent) return undefined;
-    return isSecretName(name) || (isFile && hasGitLogin(fullPath, stats)) ? 'secret' : undefined;
+    return isSecretName(name) || (isFile && holdsSecret(fullPath, stats)) ? 'secret' : undefined;
   }
 
   /** Like `reasonFor`, for the end of a followed link. That may lie deep inside a folder of the list. */

@@ -106,6 +106,10 @@ export class PeerFeeds {
         const { folder, kept } = await planRemoval(sha1);
         return kept.map((path) => join(folder!, path));
       },
+      async unfinishedFiles(sha1) {
+        const { folder, deleted } = await planRemoval(sha1);
+        return deleted.filter(({ kind }) => kind === 'part').map(({ path }) => join(folder!, path));
+      },
       notify: (notice) => this.#notify(notice),
     };
   }

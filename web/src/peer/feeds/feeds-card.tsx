@@ -43,7 +43,7 @@ function Feed({ feed, onChange }: { feed: FeedView; onChange: () => void }) {
   const amounts = Object.entries(counts).filter(([name, count]) => count > 0 || name === 'added');
   return (
     <li class="share">
-      <div class="share-text">
+      <div class="share-text share-text-wide">
         <Name value={source} />
         <span class="cell-sub">
           {amounts.map(([name, count]) => `${formatCount(count)} ${name}`).join(', ')}; saved in <bdi>{folder}</bdi>

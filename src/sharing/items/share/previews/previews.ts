@@ -10,7 +10,7 @@ import { sharedPathOf } from '../../../../peer/base/manifest/manifest.ts';
 import { pathOfPlace } from '../../../../peer/disk/place.ts';
 import type { Source, Tick } from '../../../../peer/disk/tree/source.ts';
 import { Ticks } from '../../../../peer/disk/tree/ticks.ts';
-import { isGitConfig, isSecretName } from '../../../../peer/disk/tree/well-known-secrets.ts';
+import { isSecretName, mayHoldSecret } from '../../../../peer/disk/tree/well-known-secrets.ts';
 import { RecentMap } from '../../../../runtime/recent-map.ts';
 import { inSlices, type Steps } from '../../../../runtime/steps.ts';
 import { MARK } from '../../../base/limits.ts';
@@ -286,7 +286,8 @@ export class Previews {
     const received = this.#peer.contents.all.filter(({ sent, sharedPath }) => sent && sharedPath === undefined);
     const isReceived = (path: string) => looksReceived(path, received) !== undefined;
     // The text of a file is not known yet.
-    const isSecret = (path: string) => path.split('/').some(isSecretName) || isGitConfig(path);
+    const doubtful = new Set(dropped.filter(({ path, size }) => mayHoldSecret(path, size)).map(({ path }) => path));
+    const isSecret = (path: string) => path.split('/').some(isSecretName) || doubtful.has(path);
     const isTicked = (path: string) =>
       to ? looksReceived(path, received) !== 'inside' : !isReceived(path) && !isSecret(path);
     const leaves = dropped.map((each) => ({ ...each, marks: 0 }));

@@ -4,7 +4,7 @@ import type { Source } from '../../../../peer/disk/tree/source.ts';
 import type { ScanOptions } from '../../../../peer/store/create-torrent/source-files.ts';
 
 export { type LeftOut, type Source, SourceError, type SourceErrorCode } from '../../../../peer/disk/tree/source.ts';
-export { isSecretName } from '../../../../peer/disk/tree/well-known-secrets.ts';
+export { isSecretPath } from '../../../../peer/disk/tree/well-known-secrets.ts';
 
 /** @throws {SourceError} */
 export async function scanPath(path: string, options: ScanOptions): Promise<Source> {

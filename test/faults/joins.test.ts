@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
-import { readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
+import { SnapshotSchema } from '../../src/api/event-schemas.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { listenTo } from '../harness/server-sent-events.ts';
 import { scenesUnderLoad } from './stage.ts';
 import { trimLog } from './trim-log.ts';
 
@@ -27,7 +29,9 @@ test('joining', (t) =>
           const [b] = await Promise.all([stage.add('b'), stage.add('c')]);
           await stage.voters(3);
           await stage.assertNoElection();
-          assert.notDeepEqual(await readdir(join(b.dataDir, 'snapshots')), []);
+          const heard = await listenTo(t, `${b.instance.url}/api/v1/events`);
+          const { timeline } = SnapshotSchema.parse((await waitFor('the first event', () => heard.at(0))).data);
+          assert.ok(timeline.some(({ kind }) => kind === 'snapshot-received'));
         },
 
       'a slave whose data folder was deleted returns as a new member and replaces its old self': async (stage) => {

@@ -31,7 +31,7 @@ const skip =
 
 const today = () => new Date().toISOString().slice(0, 10);
 
-test('strangers get a release whichever machine has no power, and each download counts once', { skip }, async (t) => {
+test('strangers get a release whichever machine has no power, and each download counts once', { skip }, async () => {
   await using folder = await temporaryFolder();
   await using lan = await Lan.open([...MACHINES, ...VISITORS]);
   Visitors.moveOutside(lan, MACHINES);
@@ -87,7 +87,6 @@ test('strangers get a release whichever machine has no power, and each download 
 
   // At the last cut, both remaining seeders have been restarted.
   for (const [round, victim] of MACHINES.entries()) {
-    const beganMs = performance.now();
     const living = MACHINES.filter((name) => name !== victim);
     const page = urlOf(living[round % living.length], '/torrents/');
     await using visitors = new Visitors(lan, folder.path);
@@ -108,6 +107,5 @@ test('strangers get a release whichever machine has no power, and each download 
     await boot(victim);
     await allVote();
     await Promise.all(MACHINES.map(assertCounts));
-    t.diagnostic(`without ${victim}: ${Math.round(performance.now() - beganMs)} ms`);
   }
 });

@@ -14,8 +14,8 @@ interface Options extends Catalogue {
 }
 
 const SAMPLES = 20;
-/** An instance returns freed memory within this time. */
-const REST_MS = 15_000;
+/** V8 collects the garbage of idle threads in steps, and has finished by then. */
+const REST_MS = 90_000;
 
 export async function measureAlone(options: Options, report: Report): Promise<void> {
   const names = newClusterNames();

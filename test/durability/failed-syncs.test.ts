@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, test } from 'node:test';
@@ -85,6 +85,27 @@ describe('a failed sync, a restart and a power cut', () => {
     third.close();
     assert.equal(third.lastIndex, second.lastIndex);
   });
+
+  for (const isRepairedFirst of [false, true]) {
+    test(`lose no entry of a log after a failed checkpoint (repaired before it closes: ${isRepairedFirst})`, (t) => {
+      const disk = failingDisk(t);
+      if (!disk) return;
+      const batch = new Uint8Array(randomBytes(500_000));
+      const first = LogStore.open(disk.folder, 'test');
+      first.write({ entries: [{ index: 1, term: 1, kind: 0, batch }] });
+      disk.failWrites();
+      assert.throws(() => first.checkpoint(), DISK_ERROR);
+      if (isRepairedFirst) disk.repair();
+      first.close();
+      disk.repair();
+
+      LogStore.open(disk.folder, 'test').close();
+      disk.losePower();
+      using db = new DatabaseSync(join(disk.folder, 'log.db'));
+      assert.equal(db.prepare('PRAGMA integrity_check').get()?.integrity_check, 'ok');
+      assert.ok(readFileSync(join(disk.folder, 'log.db')).includes(batch.subarray(400_000, 400_016)));
+    });
+  }
 
   for (const lost of ['the WAL', 'the file']) {
     test(`keep the tables as of their last checkpoint, if pages of ${lost} were lost`, (t) => {

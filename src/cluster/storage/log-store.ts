@@ -10,6 +10,7 @@ import {
   StorageError,
   storageError,
 } from '../../runtime/files/sqlite-file.ts';
+import { dropCachedPages } from '../../runtime/files/wal-file.ts';
 import { LogFailedError, type MemberId } from '../replicated-log.ts';
 import { entryChecksum } from './entry-checksum.ts';
 import type { LogEntry } from './log-entry.ts';
@@ -314,8 +315,14 @@ export class LogStore {
     if (this.#closed) return;
     this.#closed = true;
     this.#wal.close();
-    if (this.#failure === undefined) this.#db.close();
-    else closeQuietly(this.#db);
+    if (this.#failure === undefined) {
+      this.#db.close();
+      return;
+    }
+    // Closing tries another checkpoint, which may fail too.
+    dropCachedPages(this.#path);
+    closeQuietly(this.#db);
+    dropCachedPages(this.#path);
   }
 
   #transaction(body: () => void, durability: 'synced' | 'unsynced' = 'synced'): void {

@@ -1,4 +1,14 @@
-import { closeSync, fdatasyncSync, openSync, readSync, realpathSync, statSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  fdatasyncSync,
+  fstatSync,
+  openSync,
+  readSync,
+  realpathSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 
 /** Returns the path of a database's WAL. SQLite resolves symbolic links, and puts the WAL beside the real file. */
@@ -15,8 +25,8 @@ export function walBytes(path: string): number {
  * Writes every byte of the WAL again, and syncs it. Call this before any commit that may follow a failed sync.
  *
  * After a failed sync, Linux keeps the lost pages in its cache and calls them clean, so no later sync writes them. SQLite reads
- * them, and appends to them. But after a power cut, its recovery stops at the gap, and drops all later commits. Lost pages of the
- * database itself need no repair, because the next checkpoint writes them again.
+ * them, and appends to them. But after a power cut, its recovery stops at the gap, and drops all later commits. For lost pages of
+ * the database itself, see `dropCachedPages`.
  * @param db the connection that writes `path`, outside of a transaction
  * @throws the error of SQLite or the system
  */
@@ -50,21 +60,57 @@ export function forgetCheckpoints(path: string): void {
   }
 }
 
-const BACKFILL_OFFSET = 96;
-const REWRITE_BYTES = 256 << 10;
+/**
+ * Call this after a failed checkpoint. The next one writes the lost pages of the database again, but not safely while they are in the
+ * cache (see `writeDirectly`). Node has no call for this, and `dd` has.
+ */
+export function dropCachedPages(path: string): void {
+  if (process.platform !== 'linux') return;
+  const { spawnSync } = process.getBuiltinModule('node:child_process');
+  spawnSync('dd', [`if=${path}`, 'iflag=nocache', 'count=0'], { stdio: 'ignore' });
+}
 
-/** SQLite has no locks on the WAL, so closing this descriptor drops none. */
+const BACKFILL_OFFSET = 96;
+/** A direct write drops whole groups of pages from the cache. No group crosses a multiple of this, so none goes before it is read. */
+const REWRITE_BYTES = 8 << 20;
+const BLOCK_BYTES = 4_096;
+
+/** SQLite has no locks on the WAL, so closing these descriptors drops none. */
 function rewrite(wal: string): void {
-  const buffer = Buffer.allocUnsafe(REWRITE_BYTES);
+  // Node's types lack the alignment.
+  const buffer = (Buffer.allocUnsafeSlow as (size: number, alignment: number) => Buffer)(REWRITE_BYTES, BLOCK_BYTES);
   const fd = openSync(wal, 'r+');
   try {
-    for (let position = 0; ;) {
+    for (let position = 0, { size } = fstatSync(fd); position < size;) {
       const length = readSync(fd, buffer, 0, buffer.length, position);
       if (length === 0) break;
-      position += writeSync(fd, buffer, 0, length, position);
+      const isWritten = writeDirectly(wal, buffer, length, position);
+      // This also restores the pages that a failed direct write has dropped from the cache.
+      position += isWritten ? length : writeSync(fd, buffer, 0, length, position);
     }
     fdatasyncSync(fd);
   } finally {
     closeSync(fd);
+  }
+}
+
+/**
+ * Writes past the cache, and pads the last block with zeros. Through the cache, ext4 can write a lost page again and still mark its
+ * block as unwritten, so that it reads as zeros after a restart.
+ * @returns false if this system cannot write directly, or the write has failed
+ */
+function writeDirectly(path: string, buffer: Buffer, length: number, position: number): boolean {
+  if (constants.O_DIRECT === undefined) return false;
+  const padded = Math.ceil(length / BLOCK_BYTES) * BLOCK_BYTES;
+  buffer.fill(0, length, padded);
+  try {
+    const fd = openSync(path, constants.O_WRONLY | constants.O_DIRECT);
+    try {
+      return writeSync(fd, buffer, 0, padded, position) === padded;
+    } finally {
+      closeSync(fd);
+    }
+  } catch {
+    return false;
   }
 }

@@ -12,6 +12,7 @@ import {
   rmSync,
   statfsSync,
   truncateSync,
+  writeFileSync,
   writeSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -138,6 +139,8 @@ export function failingDisk(t: TestContext): FailingDisk | undefined {
     execFileSync('fstrim', [disk.folder]);
   };
   thinOut();
+  let restoreRequests = () => {};
+  t.after(() => restoreRequests());
   return {
     ...disk,
     sync: () => execFileSync('sync', ['--file-system', disk.folder]),
@@ -146,11 +149,31 @@ export function failingDisk(t: TestContext): FailingDisk | undefined {
       thinOut();
     },
     failWrites() {
+      restoreRequests = splitRequests(disk.folder);
       const { bavail, bsize } = statfsSync(pool.folder);
       pool.grow(String(POOL_BYTES - bavail * bsize));
     },
-    repair: () => pool.grow(String(POOL_BYTES)),
+    repair() {
+      pool.grow(String(POOL_BYTES));
+      restoreRequests();
+      restoreRequests = () => {};
+    },
   };
+}
+
+/**
+ * A loop device reports success if its file takes only the beginning of a request. So each request gets one block.
+ * @returns a function that undoes this
+ */
+function splitRequests(folder: string): () => void {
+  const setting = `${deviceOf(folder)}/queue/max_sectors_kb`;
+  const before = readFileSync(setting);
+  writeFileSync(setting, '4');
+  return () => writeFileSync(setting, before);
+}
+
+function deviceOf(folder: string): string {
+  return `/sys/dev/block/${execFileSync('mountpoint', ['--fs-devno', folder], { encoding: 'utf8' }).trim()}`;
 }
 
 function losePower(image: string, folder: string, closeFiles?: () => void): void {
@@ -167,8 +190,9 @@ function losePower(image: string, folder: string, closeFiles?: () => void): void
 
 function writtenBytes(folder: string): number {
   execFileSync('sync', ['--file-system', folder]);
-  const device = execFileSync('mountpoint', ['--fs-devno', folder], { encoding: 'utf8' }).trim();
-  const fields = readFileSync(`/sys/dev/block/${device}/stat`, 'utf8').trim().split(/\s+/);
+  const fields = readFileSync(`${deviceOf(folder)}/stat`, 'utf8')
+    .trim()
+    .split(/\s+/);
   return Number(fields[WRITTEN_SECTORS_FIELD]) * SECTOR_BYTES;
 }
 

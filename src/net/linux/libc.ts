@@ -246,10 +246,12 @@ function closeBeforeExit(stop: () => void): () => void {
 export function pollWithErrors(fd: number, onReady: () => void): { close(): void; ref(): void; unref(): void } {
   // Besides the events, the callback receives a status first, which the declaration lacks.
   const onEvent = (status: unknown) => {
-    onReady();
-    // Microtasks run only after callbacks of Node itself. Without this one, promises would wait for the next timer.
-    setImmediate(nothing);
-    if (status !== 0 && !isClosed) handle.start({ readable: true }, onEvent);
+    // koffi's callbacks are not Node's. Queued ticks and microtasks would not run after them, but in their middle: whenever
+    // Node's native code, such as that of TLS, calls back into JavaScript.
+    setImmediate(() => {
+      if (!isClosed) onReady();
+      if (status !== 0 && !isClosed) handle.start({ readable: true }, onEvent);
+    });
   };
   let isClosed = false;
   const handle = koffi.node.poll(fd, { readable: true }, onEvent);

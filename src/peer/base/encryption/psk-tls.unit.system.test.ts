@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { describe, it, type TestContext } from 'node:test';
+import { connect } from 'node:tls';
 import { encodeHandshake } from '../../../bittorrent/peer-wire.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
@@ -157,3 +159,27 @@ describe('A sent content', () => {
     await assert.rejects(withKey(KEY), { code: 'BROKEN' });
   });
 });
+
+for (const mode of ['tcp', 'utp'] as const) {
+  // The end of a connection waits in such a queue, and would overtake the record that is being decrypted.
+  it(`No queued callback runs inside an event of a link over ${mode}, even if that calls into TLS`, async (t) => {
+    const order = Promise.withResolvers<string[]>();
+    const chunk = () => {
+      const steps: string[] = [];
+      process.nextTick(() => order.resolve([...steps, 'queued']));
+      const socket = connect({ socket: new PassThrough() }).on('error', () => {});
+      t.after(() => socket.destroy());
+      steps.push('event');
+    };
+    const listener = await openPeerTransport(mode, scope).listen(HOST, 0, (link) => {
+      t.after(() => link.close());
+      link.start({ chunk, drained() {}, closed() {} });
+    });
+    t.after(() => listener.close());
+    const link = await openPeerTransport(mode, scope).connect({ host: HOST, port: listener.port });
+    t.after(() => link.close());
+    link.start({ chunk() {}, drained() {}, closed() {} });
+    link.write([Uint8Array.of(1)]);
+    assert.deepEqual(await order.promise, ['event', 'queued']);
+  });
+}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED } from '../../src/bittorrent/bep15.ts';
+import { EVENT_COMPLETED, EVENT_STARTED } from '../../src/bittorrent/bep15.ts';
 import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { UdpClient } from '../harness/udp-client.ts';
@@ -118,8 +118,9 @@ async function addSeeders(
   const { infoHash } = torrent;
   for (let i = 0; i < seeders.completed + seeders.others; i++) {
     await using client = await UdpClient.open(TRACKER_HOST[4], stage.tracker.clientPort);
-    await client.announce({ infoHash, event: EVENT_STARTED });
-    await client.announce({ infoHash, left: 0n, event: i < seeders.completed ? EVENT_COMPLETED : EVENT_NONE });
+    const hasDownloaded = i < seeders.completed;
+    if (hasDownloaded) await client.announce({ infoHash, event: EVENT_STARTED });
+    await client.announce({ infoHash, left: 0n, event: hasDownloaded ? EVENT_COMPLETED : EVENT_STARTED });
   }
 }
 

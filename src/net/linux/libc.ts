@@ -218,8 +218,6 @@ export function pollReadable(fd: number, onReadable: (status: unknown) => void):
   };
 }
 
-const nothing = () => {};
-
 const openPolls = new Set<() => void>();
 const stopPolls = () => {
   for (const stop of openPolls) stop();

@@ -56,21 +56,43 @@ const HASTY_STEP: fc.Arbitrary<HastyStep> = fc.record({
   pauseMs: fc.constantFrom(0, 0, 0, 1, 5),
 });
 
+/**
+ * Lets each client finish once, with `completed`. Without that event, only a leecher whose announce is acknowledged counts as a
+ * download, and in haste that depends on timing.
+ */
+function finishingOnce(steps: readonly HastyStep[]): HastyStep[] {
+  const finished = new Set<string>();
+  return steps.map(({ step, pauseMs }) => {
+    const key = `${step.content} ${step.host} ${step.port}`;
+    if (finished.has(key)) return { step: { ...step, left: 0 }, pauseMs };
+    if (step.left !== 0) return { step, pauseMs };
+    finished.add(key);
+    return { step: { ...step, event: 'completed' }, pauseMs };
+  });
+}
+
 /** A model of what the tracker must know about one content, as simple as possible. */
 class ContentModel {
   readonly peers = new Map<string, PeerAddress & { left: number }>();
-  completed = 0;
   name: string | null = null;
+  /** A client counts once. */
+  readonly #downloaders = new Set<string>();
 
   announce({ host, port, event, left, name }: Step): void {
     const key = `${host} ${port}`;
+    const known = this.peers.get(key);
+    const isDownload = left === 0 && (known ? known.left !== 0 : event === 'completed');
+    if (isDownload) this.#downloaders.add(key);
     if (event === 'stopped') {
       this.peers.delete(key);
       return;
     }
-    if (event === 'completed' && left === 0 && this.peers.get(key)?.left !== 0) this.completed++;
     this.peers.set(key, { host, port, left });
     this.name ??= name ?? null;
+  }
+
+  get completed(): number {
+    return this.#downloaders.size;
   }
 
   get seeders(): number {
@@ -121,7 +143,8 @@ onBothWays((tracker) => {
     await using stack = new AsyncDisposableStack();
     const clients = await openClients(stack);
     await fc.assert(
-      fc.asyncProperty(fc.array(HASTY_STEP, { minLength: MOST_STEPS, maxLength: 2 * MOST_STEPS }), async (steps) => {
+      fc.asyncProperty(fc.array(HASTY_STEP, { minLength: MOST_STEPS, maxLength: 2 * MOST_STEPS }), async (random) => {
+        const steps = finishingOnce(random);
         const infoHashes = Array.from({ length: CONTENTS }, newInfoHash);
         const models = infoHashes.map(() => new ContentModel());
         for (const { step } of steps) models[step.content].announce(step);

@@ -14,8 +14,8 @@ interface Options extends Catalogue {
 }
 
 const SAMPLES = 20;
-/** V8 collects the garbage of idle threads in steps, and has finished by then. */
-const REST_MS = 90_000;
+/** An instance returns most freed memory within this time. V8 collects the rest in steps, for about a minute. */
+const REST_MS = 15_000;
 
 export async function measureAlone(options: Options, report: Report): Promise<void> {
   const names = newClusterNames();

@@ -7,7 +7,10 @@ import { TestCluster } from '../testing/test-cluster.ts';
 const ID = new Uint8Array(20).fill(1);
 const LEECH = { event: EVENT_STARTED, left: 9n };
 const done = (event) => ({ event, left: 0n });
-const [REGULAR, COMPLETED, STARTED, STOPPED] = [EVENT_NONE, EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED].map(done);
+const REGULAR = done(EVENT_NONE);
+const COMPLETED = done(EVENT_COMPLETED);
+const STARTED = done(EVENT_STARTED);
+const STOPPED = done(EVENT_STOPPED);
 
 function client(cluster, peerId = ID) {
   let transaction = 0;

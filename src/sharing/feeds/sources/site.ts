@@ -18,6 +18,7 @@ export async function readSite(access: SourceAccess, last: SitePosition | undefi
   if (!bytes) return { items: [], isWhole: false, position: last!, nextMs: last!.pollMs };
   // The parser has hundreds of files, and a catalogue needs it only once.
   const { parseTorrentFeed } = await import('./parse-feed.ts');
+  // `legacyHookDecode` is the WHATWG's "decode": a byte order mark decides the encoding.
   const { items, ttlMinutes, changes } = parseTorrentFeed(legacyHookDecode(bytes, 'utf-8'), url);
   if (changes) return await readCatalogue(access, catalogueAt(changes, url, server));
   const askedMs = ttlMinutes ? ttlMinutes * 60_000 : SITE_POLL_MS.usual;

@@ -30,7 +30,7 @@ export type ClientNotice =
 /** What the user decides about a client. Higher layers pass it on whole. */
 export interface ClientSettings
   extends Pick<DiscoveryOptions, 'host' | 'localDiscovery' | 'chosenName'>,
-    Pick<DownloadManagerOptions, 'encryption' | 'compression' | 'uploadRate' | 'downloadRate'> {
+    Pick<DownloadManagerOptions, 'encryption' | 'compression' | 'uploadRate' | 'downloadRate' | 'seedingLimits'> {
   /** Default: 0, which picks a free port. */
   readonly port?: number | undefined;
   /** Default: `both`. */

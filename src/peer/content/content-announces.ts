@@ -1,7 +1,7 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Version } from '../base/versions/version.ts';
-import type { AnnouncedContent, AnnouncingStatus } from '../discovery/announcement.ts';
+import type { AnnouncedContent, AnnouncingStatus, TrackerReport } from '../discovery/announcement.ts';
 import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
 import type { PresentNetworks } from '../discovery/network/present-networks.ts';
 import { refusalOf } from '../discovery/trackers/tracker-error.ts';
@@ -99,6 +99,11 @@ export class ContentAnnounces {
   /** The latest replies of the trackers; undefined while it is not announced. */
   get status(): AnnouncingStatus | undefined {
     return this.#presence.announcing?.status;
+  }
+
+  /** What each tracker has replied last. */
+  get reports(): readonly TrackerReport[] {
+    return this.status?.trackers ?? [];
   }
 
   get isClosed(): boolean {

@@ -38,6 +38,7 @@ import {
   type PeerSources,
   type StartMode,
 } from './peer-content.ts';
+import type { SeedingLimits } from './seeding-limits.ts';
 
 const TICK_MS = 1_000;
 
@@ -65,6 +66,8 @@ export interface DownloadManagerOptions {
   /** Bytes per second. Default: no limit. */
   readonly uploadRate?: number | undefined;
   readonly downloadRate?: number | undefined;
+  /** For the contents that have none of their own. Default: none. */
+  readonly seedingLimits?: SeedingLimits | undefined;
 }
 
 /** Swarms that use the same port as the contents, but have no content. */
@@ -121,11 +124,13 @@ export class DownloadManager implements ContentHost {
   /** Owns the timer and the connections that have no content yet. It closes before the storage. */
   readonly #networkScope: Scope;
   readonly #otherSwarms: OtherSwarms[] = [];
+  #seedingLimits: SeedingLimits;
   #listener: PeerListener | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(options: DownloadManagerOptions) {
     this.#options = options;
+    this.#seedingLimits = options.seedingLimits ?? {};
     this.scope = options.scope?.child() ?? Scope.root();
     this.peerId = newPeerId(this.scope.random);
     this.#networkScope = this.scope.child();
@@ -192,6 +197,16 @@ export class DownloadManager implements ContentHost {
     if (upload !== undefined) this.#uploadLimiter.setRate(upload, now);
     if (download !== undefined) this.downloadLimiter.setRate(download, now);
     for (const { download } of this.contents.active) download?.transfer?.connections.ratesChanged();
+  }
+
+  /** For the contents that have none of their own. */
+  get seedingLimits(): SeedingLimits {
+    return this.#seedingLimits;
+  }
+
+  /** Replaces both limits, with immediate effect. */
+  setSeedingLimits(limits: SeedingLimits): void {
+    this.#seedingLimits = limits;
   }
 
   download(sha1: string): Download | undefined {

@@ -13,7 +13,7 @@ import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { Version } from '../base/versions/version.ts';
-import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
+import type { AnnouncedContent, AnnouncingStatus, Progress, TrackerReport } from '../discovery/announcement.ts';
 import type { Audience } from '../discovery/network/audience.ts';
 import type { Place } from '../disk/place.ts';
 import { readMetainfo } from '../store/base/local-metainfo.ts';
@@ -355,6 +355,10 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** The latest replies of the trackers; undefined while it is not announced. */
   get announcing(): AnnouncingStatus | undefined {
     return this.#announces.status;
+  }
+
+  get trackerReports(): readonly TrackerReport[] {
+    return this.#announces.reports;
   }
 
   get peerId(): Uint8Array {

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import type { OptionsOf } from '../../options/options-of.ts';
 import { peerAddresses, peerRunningCommand } from '../peer-options.ts';
+import { seedRatioOption, seedTimeOption } from '../seeding-options.ts';
 import { timeoutOption } from '../timeout-option.ts';
 
 const NOT_FOR_FEEDS = [
@@ -19,6 +20,10 @@ const NOT_FOR_FEEDS = [
   'share',
   'seed',
 ];
+
+const NOT_FOR_LIMITS = ['seed', 'follow'];
+const NOT_FOR_DRY_RUNS = ['background', 'feed', 'follow', 'update', 'previous', 'atomic', 'overwrite'];
+const OWN_LIMIT = "The files stay (default: the peer's setting)";
 
 export function declareGet() {
   return peerRunningCommand('get')
@@ -91,6 +96,14 @@ export function declareGet() {
       'With the --feed of a Swarmkeeper tracker: remove retired releases, and delete the unchanged files that were downloaded for it',
     )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
+    .addOption(seedRatioOption(OWN_LIMIT).conflicts(NOT_FOR_LIMITS))
+    .addOption(seedTimeOption(OWN_LIMIT).conflicts(NOT_FOR_LIMITS))
+    .addOption(
+      new Option(
+        '--dry-run',
+        'Show what a torrent contains, and which of its files in the folder are whole; exit with 1 unless all are. Writes nothing',
+      ).conflicts(NOT_FOR_DRY_RUNS),
+    )
     .addOption(
       new Option(
         '--background',

@@ -54,7 +54,7 @@ export function contentStatus(
   const filled = filler?.meter;
   const compression = connections?.compression;
   const webSeeds = connections?.webSeeds?.statuses();
-  const trackers = trackerStatuses(content.tiers, announcing?.trackers);
+  const trackers = trackerStatuses(content.tiers, content.trackerReports);
   const unlistedWebSeeds = connections?.webSeeds?.unlisted;
   const lacks = download ? lacksOf(download) : [];
   return {

@@ -53,7 +53,7 @@ export interface HttpAnnounceReply {
 export type HttpTrackerErrorCode = 'INVALID_URL' | 'MALFORMED_REPLY' | 'REFUSED';
 
 export class HttpTrackerError extends CodedError<HttpTrackerErrorCode> {
-  /** For REFUSED: when to announce again, or `never`; undefined if the tracker does not say (BEP 31). */
+  /** For REFUSED: when to announce again, or `never`; undefined if the tracker does not say. */
   readonly retryAfterSeconds: number | 'never' | undefined;
   override readonly name = 'HttpTrackerError';
 
@@ -131,10 +131,18 @@ function readReply(body: Uint8Array): BencodeDictionary {
   }
   const failure = reply.get('failure reason');
   if (failure instanceof Uint8Array) {
-    const retry = reply.get('retry in');
-    throw new HttpTrackerError('REFUSED', `the tracker refused: ${text(failure)}`, retrySeconds(retry));
+    throw new HttpTrackerError('REFUSED', `the tracker refused: ${text(failure)}`, pauseAfterRefusal(reply));
   }
   return reply;
+}
+
+/** Returns the longest pause that a refusal asks for. Private sites state it as an interval, not as in BEP 31. */
+function pauseAfterRefusal(reply: BencodeDictionary): number | 'never' | undefined {
+  const retry = retrySeconds(reply.get('retry in'));
+  if (retry === 'never') return retry;
+  const stated = [retry, seconds(reply.get('interval')), seconds(reply.get('min interval'))];
+  const pauses = stated.filter((each) => each !== undefined);
+  return pauses.length > 0 ? Math.max(...pauses) : undefined;
 }
 
 /** Converts `retry in` (BEP 31), which is in minutes or `never`. Some trackers send the number as a string. */

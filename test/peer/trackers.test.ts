@@ -102,10 +102,16 @@ test('the status lists each tracker without its passkey, also while the download
   await cluster.stop('SIGKILL');
   await waitFor('the outage', async () => (await peer.contents())[0].trackers[0].state === 'failed');
   await peer.post(`/${sha1}/pause`);
-  await waitFor('no tracker to be used', async () => {
-    const [{ trackers }] = await peer.contents();
-    return trackers.map(({ state }) => state).join() === 'unused,unused';
+  const kept = await waitFor('no announce to be planned', async () => {
+    const [{ state, trackers }] = await peer.contents();
+    return state === 'paused' && trackers.every(({ nextAnnounce }) => nextAnnounce === null) && trackers;
   });
+  assert.deepEqual(
+    kept.map(({ state }) => state),
+    ['failed', 'unused', 'failed'],
+  );
+  assert.deepEqual([kept[1].seeders, kept[1].lastAnnounce], [7, content.trackers[1].lastAnnounce]);
+  assert.equal(kept[2].message, 'the tracker refused: *** is unknown');
 });
 
 test('the cluster and the tracker of a magnet link learn how much a download lacks', async (t) => {

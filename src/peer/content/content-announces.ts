@@ -101,9 +101,9 @@ export class ContentAnnounces {
     return this.#presence.announcing?.status;
   }
 
-  /** What each tracker has replied last. */
+  /** What each tracker has replied last. A paused content keeps these replies. */
   get reports(): readonly TrackerReport[] {
-    return this.status?.trackers ?? [];
+    return this.#presence.reports;
   }
 
   get isClosed(): boolean {
@@ -135,9 +135,8 @@ export class ContentAnnounces {
     this.#presence.announcing?.widened();
   }
 
-  /** Lets the trackers take this peer for a new one. */
+  /** Sends `stopped` to the trackers so far, and then `started` to those that the content has now. */
   enterAnew(): void {
-    if (!this.#presence.announcing) return;
     this.#presence.setAbsent();
     this.#apply();
   }

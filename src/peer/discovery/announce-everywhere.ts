@@ -1,4 +1,4 @@
-import type { AnnouncedContent, AnnounceEvents, Announcing, AnnouncingStatus } from './announcement.ts';
+import type { AnnouncedContent, AnnounceEvents, Announcing, AnnouncingStatus, TrackerReport } from './announcement.ts';
 import type { AnnounceOptions, TrackerClient } from './trackers/tracker-client.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 
@@ -69,6 +69,11 @@ export class AnnouncingEverywhere implements Announcing {
     const best = working[0] ?? failing.find(isRefused) ?? failing[0] ?? living[0] ?? all[0] ?? NOBODY_TO_ASK;
     const warning = living.find((each) => each.warning)?.warning;
     return { ...best, warning, trackers: living.flatMap(({ trackers }) => trackers) };
+  }
+
+  /** What each tracker has replied last. Unlike `status`, it has the replies after `stop` too. */
+  get reports(): TrackerReport[] {
+    return this.#allowed.flatMap(({ status }) => status?.trackers ?? []);
   }
 
   changed(): void {

@@ -3,7 +3,7 @@ import { backoffMs } from '../../runtime/backoff.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { AnnouncingEverywhere, type Askable } from './announce-everywhere.ts';
-import type { AnnouncedContent, AnnounceEvents } from './announcement.ts';
+import type { AnnouncedContent, AnnounceEvents, TrackerReport } from './announcement.ts';
 import { withTimeout } from './trackers/with-timeout.ts';
 
 /** When to ask the trackers for more peers, while no connected peer has anything we need. */
@@ -63,6 +63,8 @@ export class ContentPresence {
   #desired: DesiredPresence | undefined;
   /** Only `#step` changes it. */
   #state: State = ABSENT;
+  /** The trackers' last replies before the content left. */
+  #keptReports: readonly TrackerReport[] | undefined;
   #hungryRequests = 0;
   #hungryAtMs = 0;
 
@@ -76,6 +78,12 @@ export class ContentPresence {
   /** Undefined while the content is not announced. */
   get announcing(): AnnouncingEverywhere | undefined {
     return this.#state.kind === 'present' ? this.#state.announcing : undefined;
+  }
+
+  /** What each tracker has replied last, also after the content has left. Empty while it is about to enter. */
+  get reports(): readonly TrackerReport[] {
+    if (this.#desired) return this.announcing?.reports ?? [];
+    return this.#keptReports ?? [];
   }
 
   /** Resolves once the trackers know of the last `setAbsent`, or have had a few seconds to acknowledge it. */
@@ -160,9 +168,23 @@ export class ContentPresence {
   async #leave({ announcing, answered }: Present): Promise<void> {
     const expectedForMs = this.#content.tiers.length === 0 ? this.#targets.cluster?.expectedForMs : undefined;
     const waitMs = Math.min(FIRST_ANSWER_MS, expectedForMs ?? FIRST_ANSWER_MS);
+    this.#keepReports(announcing);
     await withTimeout(this.#scope.clock, waitMs, NEVER_RAISED, answered);
     const isAcknowledged = await announcing.stop();
+    // A reply may have arrived meanwhile.
+    this.#keepReports(announcing);
     this.#log(isAcknowledged ? 'announces ended' : 'announces ended, but a tracker did not acknowledge it');
+  }
+
+  /** A tracker that has not replied since the content returned keeps its earlier reply. */
+  #keepReports({ reports }: AnnouncingEverywhere): void {
+    const earlier = new Map(this.#keptReports?.map(({ url, result }) => [url, result]));
+    this.#keptReports = reports.map((report) => ({
+      ...report,
+      isAsking: false,
+      result: report.result ?? earlier.get(report.url),
+      nextUnixMs: undefined,
+    }));
   }
 
   #log(message: string): void {

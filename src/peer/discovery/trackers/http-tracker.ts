@@ -8,7 +8,7 @@ import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
 import type { HttpGetOptions, HttpReply, httpGet } from './http-get.ts';
 import { TrackerError } from './tracker-error.ts';
 
-/** Minimum retry time accepted from a tracker (BEP 31), so that a faulty one does not cause constant requests. */
+/** Minimum retry time accepted from a tracker, so that a faulty one does not cause constant requests. */
 const LEAST_RETRY_SECONDS = 1;
 
 export interface HttpTrackerOptions extends Omit<HttpGetOptions, 'maxBytes'> {

@@ -13,7 +13,11 @@ import { withoutPasskeys } from './masked-url.ts';
 import type { AnswerFrom, NamedTracker, TrackerAccess } from './tracker-access.ts';
 import { TrackerAccount } from './tracker-account.ts';
 import type { HostAddress, TrackerUrl } from './tracker-address.ts';
-import { likeliest, TrackerError } from './tracker-error.ts';
+import { isRefusal, likeliest, TrackerError } from './tracker-error.ts';
+import { withTimeout } from './with-timeout.ts';
+
+/** The user sees a refusal after this time, even if the other IP version may still accept the announce. */
+export const SHOW_REFUSAL_MS = 3_000;
 
 /** What the trackers of one content share. */
 export interface TrackerOwner {
@@ -32,20 +36,26 @@ interface Contact {
   readonly account: TrackerAccount<AnswerFrom>;
   /** Of the latest look-up. */
   addresses: readonly HostAddress[];
+  /** Defined if its last announce was refused: the time of `Clock.now` before which the tracker wants no other. */
+  refusedUntilMs: number | undefined;
   underWay: { readonly answer: Promise<AnnounceAnswer>; readonly stage: string } | undefined;
 }
 
 /**
  * Announces one content to one tracker, once per IP version. The tracker thus learns both addresses of this peer and
- * returns peers of both families (BEP 7). The first reply decides the result; peers from the other one are passed on
- * when it arrives. Its errors and warnings contain no passkey.
+ * returns peers of both families (BEP 7). Its errors and warnings contain no passkey.
+ *
+ * The announce succeeds as soon as one version is accepted; peers from the other one are passed on when they arrive.
+ * Some trackers, such as UNIT3D, know a peer only by its ID, and refuse the later request as a duplicate. That refusal
+ * often arrives first, because it needs no list of peers.
  */
 export class PlainTracker implements NamedTracker {
   readonly url: TrackerUrl;
-  /** Of the last announce that has ended. */
+  /** Of the last announce that has ended, or that has been refused for `SHOW_REFUSAL_MS`. */
   result: AnnounceResult | undefined;
   readonly #owner: TrackerOwner;
   #contacts: readonly Contact[] = [];
+  #acceptedLast: Contact | undefined;
   #asking = 0;
   /** The tracker wants it back in later announces. */
   #trackerId: Uint8Array | undefined;
@@ -63,22 +73,22 @@ export class PlainTracker implements NamedTracker {
     return this.#asking > 0;
   }
 
-  /** @throws {TrackerError} if no address replied; the most informative of the errors */
+  /** @throws {TrackerError} if no address accepted it; the most informative of the errors */
   async announce(retries: RetryPolicy, signal: AbortSignal): Promise<AnnounceAnswer> {
     const { access, clock } = this.#owner;
     this.#asking++;
     try {
       const families = Map.groupBy(await access.locate(this, signal), ({ family }) => family);
       const contacts = Array.from(families, ([family, addresses]) => this.#contactAt(family, addresses));
-      const answer = await firstWord(contacts.map((contact) => this.#announceAt(contact, retries, signal)));
+      const asked = this.#notResting(contacts).map((contact) => this.#announceAt(contact, retries, signal));
+      const answer = await this.#firstAccepted(asked, signal);
       const warning = answer.warning && withoutPasskeys(answer.warning, this.url.href);
       this.result = resultOf({ ...answer, warning }, clock.unixMs());
       return { ...answer, warning };
     } catch (error) {
       if (!(error instanceof TrackerError) || signal.aborted) throw error;
       const { code, retryAfterMs } = error;
-      const message = withoutPasskeys(error.message, this.url.href);
-      this.result = { unixMs: clock.unixMs(), failure: message };
+      const message = this.#recordFailure(error);
       throw message === error.message ? error : new TrackerError(code, message, { retryAfterMs });
     } finally {
       this.#asking--;
@@ -87,10 +97,37 @@ export class PlainTracker implements NamedTracker {
 
   /** @throws {TrackerError} if the tracker may still list us */
   async stop(retries: RetryPolicy, leave: Leave): Promise<void> {
-    const all = this.#contacts.map(({ account }) => account.stop(retries, leave));
     // A failure in one family must not end the farewell in the other.
-    await Promise.allSettled(all);
-    await Promise.all(all);
+    const all = await Promise.allSettled(this.#contacts.map(({ account }) => account.stop(retries, leave)));
+    const isAccepted = all.some((each) => each.status === 'fulfilled' && each.value);
+    for (const each of all) {
+      if (each.status === 'rejected' && !(isAccepted && isRefusal(each.reason))) throw each.reason;
+    }
+  }
+
+  /** Leaves out a version whose refusal asked for a pause. If all are refused, `TieredRound` has made the pause. */
+  #notResting(contacts: readonly Contact[]): readonly Contact[] {
+    const nowMs = this.#owner.clock.now();
+    const due = contacts.filter(({ refusedUntilMs = 0 }) => refusedUntilMs <= nowMs);
+    return due.length > 0 ? due : contacts;
+  }
+
+  /** @throws {TrackerError} the most informative error, once all have failed */
+  async #firstAccepted(asked: readonly Promise<AnnounceAnswer>[], signal: AbortSignal): Promise<AnnounceAnswer> {
+    if (asked.length === 1) return await asked[0];
+    const outcome = Promise.any(asked).catch(({ errors }: AggregateError) => Promise.reject(likeliest(errors)));
+    const refusal = await Promise.race([outcome.then(() => undefined), firstRefusal(asked)]);
+    if (refusal && !(await withTimeout(this.#owner.clock, SHOW_REFUSAL_MS, signal, outcome))) {
+      this.#recordFailure(refusal);
+    }
+    return await outcome;
+  }
+
+  /** @returns the message without passkeys */
+  #recordFailure({ message }: TrackerError): string {
+    const failure = withoutPasskeys(message, this.url.href);
+    this.result = { unixMs: this.#owner.clock.unixMs(), failure };
+    return failure;
   }
 
   #announceAt(contact: Contact, retries: RetryPolicy, signal: AbortSignal): Promise<AnnounceAnswer> {
@@ -102,16 +139,44 @@ export class PlainTracker implements NamedTracker {
     const before = underWay?.answer.catch(() => {}) ?? Promise.resolve();
     const answer = before
       .then(() => contact.account.announce(retries, signal))
-      .then((reply) => {
-        this.#trackerId = reply.answer.trackerId ?? this.#trackerId;
-        this.#owner.answered(this, reply);
-        return reply.answer;
-      })
+      .then(
+        (reply) => this.#accepted(contact, reply),
+        (error: unknown) => this.#failed(contact, error),
+      )
       .finally(() => {
         if (contact.underWay?.answer === answer) contact.underWay = undefined;
       });
     contact.underWay = { answer, stage };
     return answer;
+  }
+
+  #accepted(contact: Contact, reply: AnswerFrom): AnnounceAnswer {
+    contact.refusedUntilMs = undefined;
+    this.#acceptedLast = contact;
+    this.#shareEvents();
+    this.#trackerId = reply.answer.trackerId ?? this.#trackerId;
+    this.#owner.answered(this, reply);
+    return reply.answer;
+  }
+
+  #failed(contact: Contact, error: unknown): never {
+    if (isRefusal(error)) {
+      contact.refusedUntilMs = this.#owner.clock.now() + (error.retryAfterMs ?? 0);
+      this.#shareEvents();
+    }
+    throw error;
+  }
+
+  /**
+   * A refused version must not repeat an event that the other one has delivered. The tracker would count a second
+   * `completed`, and take a second `started` for a new session whose upload begins at zero.
+   */
+  #shareEvents(): void {
+    const accepted = this.#acceptedLast;
+    if (!accepted) return;
+    for (const { account, refusedUntilMs } of this.#contacts) {
+      if (refusedUntilMs !== undefined) account.follow(accepted.account);
+    }
   }
 
   #contactAt(family: AddressFamily, addresses: readonly HostAddress[]): Contact {
@@ -126,20 +191,15 @@ export class PlainTracker implements NamedTracker {
       return this.#owner.access.announce(this, contact.addresses, withId, retries, signal);
     };
     const account = new TrackerAccount(this.#owner.report, ask);
-    const contact: Contact = { family, account, addresses: [], underWay: undefined };
+    const contact: Contact = { family, account, addresses: [], refusedUntilMs: undefined, underWay: undefined };
     this.#contacts = this.#contacts.concat(contact);
     return contact;
   }
 }
 
-/** Returns the first reply. A refusal ends the wait too. If neither arrives, throws the most informative error. */
-function firstWord(asked: readonly Promise<AnnounceAnswer>[]): Promise<AnnounceAnswer> {
-  return new Promise((resolve, reject) => {
-    for (const each of asked) {
-      each.then(resolve, (error: unknown) => {
-        if (error instanceof TrackerError && error.code === 'REFUSED') reject(error);
-      });
-    }
-    Promise.any(asked).catch(({ errors }: AggregateError) => reject(likeliest(errors)));
+/** Stays pending if none is refused. */
+function firstRefusal(asked: readonly Promise<AnnounceAnswer>[]): Promise<TrackerError> {
+  return new Promise((resolve) => {
+    for (const each of asked) each.catch((error: unknown) => isRefusal(error) && resolve(error));
   });
 }

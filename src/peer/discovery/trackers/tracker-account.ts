@@ -35,17 +35,26 @@ export class TrackerAccount<Answer = AnnounceAnswer> {
    * Sends `stopped` if the tracker may know of us, after a `completed` that it has not acknowledged. If that one fails
    * or takes too long, `stopped` is sent anyway: a download that is not counted does less harm than a peer that stays
    * listed.
+   * @returns false if there was nothing to send
    * @throws {TrackerError}
    */
-  async stop(retries: RetryPolicy, { signal, lastCall }: Leave): Promise<void> {
+  async stop(retries: RetryPolicy, { signal, lastCall }: Leave): Promise<boolean> {
     const { fields, isCompleted } = this.#report.take();
-    if (!this.#mayKnowUs) return;
+    if (!this.#mayKnowUs) return false;
     if (isCompleted && !this.#toldCompleted) {
       await this.#tell('completed', { ...fields, numWant: 0 }, retries, lastCall).catch((error: unknown) => {
         if (!(error instanceof TrackerError)) throw error;
       });
     }
     await this.#tell('stopped', { ...fields, numWant: 0 }, retries, signal);
+    return true;
+  }
+
+  /** Counts the events that the tracker has acknowledged in another account of the same peer. */
+  follow(other: TrackerAccount<Answer>): void {
+    this.#toldStarted = other.#toldStarted;
+    this.#toldSize = other.#toldSize;
+    this.#toldCompleted = other.#toldCompleted;
   }
 
   async #tell(

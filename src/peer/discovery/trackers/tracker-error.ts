@@ -32,7 +32,7 @@ export type TrackerErrorCode =
 /** A tracker could not be reached, or its reply was an error or unusable. */
 export class TrackerError extends CodedError<TrackerErrorCode> {
   override readonly name = 'TrackerError';
-  /** When to ask the tracker again, if it says so (BEP 31). Infinity means never. */
+  /** When to ask the tracker again, if it says so. Infinity means never. */
   readonly retryAfterMs: number | undefined;
 
   constructor(
@@ -53,6 +53,10 @@ export function refusalOf(error: TrackerError): TrackerError | undefined {
   const { code, cause } = error;
   if (code === 'REFUSED' || code === 'NOT_ALLOWED') return error;
   return code === 'NO_TRACKER' && cause instanceof TrackerError ? refusalOf(cause) : undefined;
+}
+
+export function isRefusal(error: unknown): error is TrackerError {
+  return error instanceof TrackerError && error.code === 'REFUSED';
 }
 
 /** Returns the most informative of the errors of a tracker's addresses. */

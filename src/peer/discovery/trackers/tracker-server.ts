@@ -3,7 +3,7 @@ import type { Clock } from '../../../runtime/clock.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import { AddressQueue } from './address-queue.ts';
 import { type HostAddress, MAX_ADDRESSES } from './tracker-address.ts';
-import { likeliest, stopped, TrackerError } from './tracker-error.ts';
+import { isRefusal, likeliest, stopped } from './tracker-error.ts';
 import { withTimeout } from './with-timeout.ts';
 
 /** One request, which may go to any address of a tracker. */
@@ -81,8 +81,4 @@ export class TrackerServer {
     const isLast = ({ family, address }: HostAddress) => this.#answeredLast.get(family) === address;
     return addresses.toSorted((a, b) => Number(isLast(b)) - Number(isLast(a)));
   }
-}
-
-function isRefusal(error: unknown): boolean {
-  return error instanceof TrackerError && error.code === 'REFUSED';
 }

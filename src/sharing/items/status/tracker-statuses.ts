@@ -7,7 +7,7 @@ const UNSUPPORTED = 'this is no valid address of a UDP, HTTP or HTTPS tracker';
 
 /**
  * Returns the cluster, and then the trackers in the order of the torrent.
- * @param reports undefined while the content is not announced
+ * @param reports may lack trackers that were never asked
  */
 export function trackerStatuses(
   tiers: readonly (readonly string[])[],

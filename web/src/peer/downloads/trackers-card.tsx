@@ -2,7 +2,7 @@ import type { ReadonlySignal } from '@preact/signals';
 import type { PeerContentView, TrackerView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Card } from '../../components/card.tsx';
 import { DataTable, type TableColumn } from '../../components/data-table.tsx';
-import { TimeUntil } from '../../components/text.tsx';
+import { RelativeTime, TimeUntil } from '../../components/text.tsx';
 import { formatPlural } from '../../formatting/numbers.ts';
 import { TallBox } from '../tall-box.tsx';
 
@@ -59,6 +59,12 @@ const COLUMNS: readonly TableColumn<TrackerView>[] = [
     ),
   },
   { key: 'peers', title: 'Peers', align: 'end', cell: ({ peers }) => peers ?? NOTHING },
+  {
+    key: 'last',
+    title: 'Last announce',
+    align: 'end',
+    cell: ({ lastAnnounce }) => (lastAnnounce === null ? NOTHING : <RelativeTime at={lastAnnounce} />),
+  },
   {
     key: 'next',
     title: 'Next announce',

@@ -1,6 +1,6 @@
 // Trackers in memory, on a clock that the test moves. Only the sockets are replaced, so a test can state exact times.
 
-import { encode } from '../../../../bittorrent/bencode.ts';
+import { type BencodeInput, encode } from '../../../../bittorrent/bencode.ts';
 import * as bep15 from '../../../../bittorrent/bep15.ts';
 import { writeCompactPeer } from '../../../../bittorrent/compact-peers.ts';
 import { familyOf } from '../../../../net/address.ts';
@@ -25,12 +25,17 @@ export const INTERVAL_SECONDS = 1_800;
 export interface SimulatedTracker {
   readonly address: string;
   condition: Condition;
+  /** Answers its HTTP announces in place of `condition`. */
+  site?: Site;
   /** Each request that was sent to it. Only announces have an info hash. */
   readonly heard: { readonly atMs: number; readonly infoHash?: string }[];
 }
 
+export type Site = (url: URL, address: string) => { readonly afterMs: number; readonly reply: BencodeInput };
+
 export class SimulatedTrackers {
   readonly clock = new TestClock();
+  readonly scope: Scope;
   readonly client: TrackerClient;
   /** The most HTTP connections that were open at one time. */
   mostConnections = 0;
@@ -41,7 +46,7 @@ export class SimulatedTrackers {
 
   constructor() {
     // With this number, shuffling keeps the order of a tier.
-    const scope = Scope.root({ clock: this.clock, random: { ...SYSTEM_RANDOM, next: () => 0.999 } });
+    this.scope = Scope.root({ clock: this.clock, random: { ...SYSTEM_RANDOM, next: () => 0.999 } });
     const machine: MachineNetwork = {
       ...SYSTEM_NETWORK,
       lookUp: async (name) => {
@@ -51,7 +56,7 @@ export class SimulatedTrackers {
       openRequestSocket: this.#openSocket,
       httpGet: this.#httpGet,
     };
-    this.client = new TrackerClient({ scope, machine });
+    this.client = new TrackerClient({ scope: this.scope, machine });
   }
 
   /** @param address by default a new one on the internet */
@@ -70,8 +75,13 @@ export class SimulatedTrackers {
   }
 
   readonly #httpGet: MachineNetwork['httpGet'] = async (url, { at, signal }) => {
-    const { condition, heard } = this.#byAddress.get(at!.address)!;
+    const { address, condition, heard, site } = this.#byAddress.get(at!.address)!;
     heard.push({ atMs: this.clock.now(), infoHash: /info_hash=([^&]*)/.exec(url)![1] });
+    if (site) {
+      const { afterMs, reply } = site(new URL(url), address);
+      await pause(this.clock, afterMs, signal);
+      return { status: 200, body: encode(reply) };
+    }
     this.mostConnections = Math.max(this.mostConnections, ++this.#connections);
     const ms = condition === 'silent' ? HTTP_TIMEOUT_MS : delayOf(condition);
     await pause(this.clock, ms, signal).finally(() => this.#connections--);

@@ -122,7 +122,7 @@ function readMagnet(link: string): Magnet {
   }
 }
 
-async function fromFile(path: string): Promise<WantedContent> {
+export async function fromFile(path: string): Promise<WantedContent> {
   let metainfo: Uint8Array;
   try {
     const { size } = await stat(path);

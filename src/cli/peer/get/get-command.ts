@@ -18,6 +18,14 @@ export function getCommand() {
     if (isTyped('--remove-retired')) command.error('error: --remove-retired works only with --feed');
     if (options.background) refuseTimeout(command, 'leave out --background');
     if (options.follow) checkFollow(options, command);
+    if (options.dryRun) {
+      checkDryRun(wanted, options, command);
+      // Here, --name says under which name the copy lies in the folder, so it works for a torrent file too.
+      const forUrls = urlOptionsOf(wanted, { ...options, name: undefined }, command);
+      const { getDryRun } = await import('./get-dry-run.ts');
+      await getDryRun(wanted, { ...options, ...forUrls });
+      return;
+    }
     const forUrls = urlOptionsOf(wanted, options, command);
     if (options.output === PIPE) {
       checkPipe(wanted, options, command);
@@ -42,6 +50,15 @@ function checkFeed(wanted: readonly string[], { feed, output }: GetOptions, comm
   if (wanted.length > 0) command.error('error: --feed takes one URL or folder, and no other content');
   if (output === PIPE) command.error('error: --feed does not work with -o -; give -o a folder');
   refuseTimeout(command, 'a feed never ends');
+}
+
+/** @throws {CommanderError} for what does not work with --dry-run */
+function checkDryRun(wanted: readonly string[], options: GetOptions, command: CommandUnknownOpts): void {
+  const { output, name } = options;
+  if (output === PIPE) command.error('error: --dry-run does not work with -o -; give -o the folder to check');
+  if (name !== undefined && wanted.length > 1) command.error('error: one name fits only one torrent; name only one');
+  const other = (['sha256', 'publisher'] as const).find((option) => options[option] !== undefined);
+  if (other) command.error(`error: --dry-run checks only the hashes in a torrent; leave out --${other}`);
 }
 
 /** @throws {CommanderError} for what does not work with --follow */

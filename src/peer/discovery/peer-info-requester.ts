@@ -15,6 +15,7 @@ import {
   resultOf,
 } from './announcement.ts';
 import { type AnnounceRound, Announcer } from './announcer.ts';
+import { AwaitingCluster, type WaitingRoom } from './cluster/awaiting-cluster.ts';
 import type { ContentsPage, ContentsQuery, InstanceFinder, ListedContent } from './cluster/cluster-api.ts';
 import { IDENTITY_TIMEOUT_MS } from './cluster/cluster-identity.ts';
 import { ClusterLink, type LinkEvent, type Swarm } from './cluster/cluster-link.ts';
@@ -68,8 +69,10 @@ export class PeerInfoRequester {
   readonly #scope: Scope;
   readonly #alarms: Alarms;
   readonly #announced = new Set<WatchedContent>();
+  readonly #room: WaitingRoom = { waiting: new Set(), announce: (...values) => this.#announceNow(...values) };
   readonly #finder: InstanceFinder;
   readonly #openedAtMs: number;
+  #isAwaitingCluster = false;
   #learnedAtMs = Number.NEGATIVE_INFINITY;
 
   /** Call `open` next. */
@@ -181,6 +184,22 @@ export class PeerInfoRequester {
     if (content.isPrivate) {
       throw new TrackerError('PRIVATE', 'a private torrent may be announced only to its own trackers (BEP 27)');
     }
+    if (this.#link.hasFoundAny || content.progress().left !== 0) return this.#announceNow(content, events);
+    this.#awaitCluster();
+    return new AwaitingCluster(content, events, this.#room);
+  }
+
+  /** Searches for the first cluster, and then announces the contents that have waited for it. */
+  #awaitCluster(): void {
+    if (this.#isAwaitingCluster) return;
+    this.#isAwaitingCluster = true;
+    this.#scope.spawn(async (signal) => {
+      await this.#link.locate(signal);
+      for (const each of this.#room.waiting) each.begin();
+    });
+  }
+
+  #announceNow(content: AnnouncedContent, events: AnnounceEvents): Announcing {
     const announcer = new Announcer(this.#round(content, events), {
       scope: this.#scope,
       alarms: this.#alarms,
@@ -231,6 +250,7 @@ export class PeerInfoRequester {
 
   /** Tells the cluster that this peer has left, for all contents, within this time. May be called more than once. */
   async close(withinMs?: number): Promise<void> {
+    this.#room.waiting.clear();
     await Promise.all([...this.#announced].map(({ announcer }) => announcer.stop(withinMs)));
     void this.#scope.close(new TrackerError('STOPPED', 'the requester was closed'));
     this.#link.close();

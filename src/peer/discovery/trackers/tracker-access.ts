@@ -39,6 +39,8 @@ export class TrackerAccess {
   readonly #connections = new ConcurrencyLimit(MAX_HTTP_REQUESTS, stopped);
   readonly #servers = new RecentMap<string, TrackerServer>(MAX_SERVERS);
   readonly #lookUps = new Map<string, ReturnType<LookUp>>();
+  /** The announces that are in flight, or wait in a queue. */
+  unanswered = 0;
 
   constructor(machine: MachineNetwork, scope: Scope) {
     this.#scope = scope;
@@ -79,7 +81,10 @@ export class TrackerAccess {
       return { answer, address };
     };
     const silenceMs = Math.min(NEXT_ADDRESS_MS, retries.waitMs);
-    return this.#serverOf(tracker.url).ask({ addresses, silenceMs, signal, send });
+    this.unanswered++;
+    return this.#serverOf(tracker.url)
+      .ask({ addresses, silenceMs, signal, send })
+      .finally(() => this.unanswered--);
   }
 
   async #byHttp(

@@ -5,6 +5,7 @@ import type { AnnouncedContent, AnnounceEvents, Announcing, RetryPolicy } from '
 import { Announcer } from '../announcer.ts';
 import { ContentReport } from '../content-report.ts';
 import { type MachineNetwork, SYSTEM_NETWORK } from '../network/machine-network.ts';
+import { MAX_IN_FLIGHT } from './address-queue.ts';
 import { PlainTracker, type TrackerOwner } from './plain-tracker.ts';
 import { TieredRound, type TieredRoundOptions } from './tiered-round.ts';
 import { TrackerAccess } from './tracker-access.ts';
@@ -52,6 +53,11 @@ export class TrackerClient {
     this.#access = new TrackerAccess(machine, this.#scope);
     const { clock, random } = this.#scope;
     this.#roundOptions = { clock, random: random.next, retries: udpRetries, hurry: HURRY, silenceMs: SILENCE_MS };
+  }
+
+  /** True if further announces may have to queue. A queued announce takes more memory than an idle content. */
+  get isBusy(): boolean {
+    return this.#access.unanswered >= MAX_IN_FLIGHT;
   }
 
   /** Trackers take all announces with the same report for those of one peer. */

@@ -168,6 +168,16 @@ test("never asks the addresses of a name that a stranger's torrent may not reach
   );
 });
 
+test('is busy while a tracker has more announces than it may get at once', async () => {
+  const network = new SimulatedTrackers();
+  const url = network.url('http', network.add('slow'));
+  for (let i = 0; i < MAX_IN_FLIGHT; i++) announce(network, [[url]]);
+  await network.clock.advance(1_000);
+  assert.equal(network.client.isBusy, true);
+  await network.clock.advance(60_000);
+  assert.equal(network.client.isBusy, false);
+});
+
 test('reports each tracker, and the next announce only for those in use', async () => {
   const network = new SimulatedTrackers();
   const urls = ['refusing', 'working', 'working', 'dead'].map((each) => network.url('http', network.add(each)));

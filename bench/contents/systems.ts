@@ -1,8 +1,6 @@
-/** The peers that hold many contents. All traffic stays on loopback. */
+/** The peers that share and download many contents. All traffic stays on loopback. */
 import type { ChildProcess } from 'node:child_process';
-import { readdirSync } from 'node:fs';
 import { Agent, request } from 'node:http';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -24,10 +22,10 @@ export interface RunningPeer {
 
 export interface ContentsSystem {
   readonly name: string;
-  /** Starts a peer with the contents of its earlier runs. Resolves when it takes commands. */
+  /** Starts a peer. Resolves when it takes commands. */
   start(place: PeerSettings, files?: readonly string[]): Promise<RunningPeer>;
   /** Starts one program that downloads all these contents. */
-  get?(place: PeerSettings, sha1s: readonly string[], folder: string): Promise<Program<{ done: Promise<void> }>>;
+  get(place: PeerSettings, sha1s: readonly string[], folder: string): Promise<Program<{ done: Promise<void> }>>;
 }
 
 const BUSY = 429;
@@ -63,23 +61,6 @@ export function swarmkeeper(launcher: string): ContentsSystem {
       startProgram([launcher, 'get', ...sha1s, '-o', folder, ...options(place)], allDone(sha1s.length)),
   };
 }
-
-/** Debian's package of the bindings is made for this Python. */
-const python = ({ home, trackerPort }: PeerSettings) =>
-  [
-    '/usr/bin/python3',
-    join(import.meta.dirname, 'libtorrent-peer.py'),
-    home,
-    `http://127.0.0.1:${trackerPort}/announce`,
-  ] as const;
-
-export const libtorrent: ContentsSystem = {
-  name: 'libtorrent',
-  async start(place, files = []) {
-    const program = await startProgram([...python(place), ...files], (child) => announced(child, 'listening'));
-    return { program, share: async () => program.kill('SIGUSR1'), sha1s: async () => readdirSync(place.home) };
-  },
-};
 
 /** Returns a function that calls a peer's API. Its result is undefined if the peer is too busy. */
 function apiAt(port: number) {

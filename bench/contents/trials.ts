@@ -1,33 +1,17 @@
-/** The steps of the benchmark. Each has a new tracker, whose number of seeders shows when a peer has announced everything. */
+/** Downloads of many contents. The tracker's number of seeders shows when the seeder has announced everything. */
 
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { processSeconds } from '../cpu-use.ts';
-import { memoryMib } from '../memory-use.ts';
 import { announcedPort, type Program, startProgram } from '../program.ts';
 import { LAUNCHER } from '../runner/install.ts';
 import type { ContentsSystem, PeerSettings, RunningPeer } from './systems.ts';
 
-const SMALL_BYTES = 1_000;
 const DOWNLOAD_BYTES = 100_000;
 const POLL_MS = 200;
-/** Lets a peer finish what its start has set off. V8 collects the garbage of the start for about 25 seconds. */
-const SETTLE_MS = 40_000;
 const PATIENCE_MS = 300_000;
-
-/** Figures of a peer with one number of contents. Times are CPU seconds. */
-export interface Holding {
-  readonly contents: number;
-  /** The number of files that were shared in this step, and the time that it took. */
-  readonly shared: number;
-  readonly shareS: number;
-  /** From the start until it takes commands, and until the tracker lists all contents. */
-  readonly startS: number;
-  readonly announcedS: number;
-  readonly idle: { readonly percent: number; readonly mib: number; readonly descriptors: number } | undefined;
-}
 
 export interface Getting {
   readonly contents: number;
@@ -37,36 +21,8 @@ export interface Getting {
   readonly wallS: number;
 }
 
-/** Lets one peer grow to each of these numbers of contents, and restarts it each time. Only the last one is watched while idle. */
-export async function hold(system: ContentsSystem, folder: string, counts: number[], idleS: number) {
-  const home = join(folder, 'holder');
-  const results: Holding[] = [];
-  for (const contents of counts) {
-    const before = results.at(-1)?.contents ?? 0;
-    const files = makeFiles(folder, contents - before, SMALL_BYTES);
-    const shareS = await withPeer(system, home, files, async ({ program, share }, listed) => {
-      await listed(before);
-      const began = processSeconds(program.pid);
-      await share();
-      await listed(contents);
-      return processSeconds(program.pid) - began;
-    });
-    const started = await withPeer(system, home, [], async ({ program: { pid } }, listed) => {
-      const startS = processSeconds(pid);
-      await listed(contents);
-      const announcedS = processSeconds(pid);
-      return { startS, announcedS, idle: contents === counts.at(-1) ? await watchIdle(pid, idleS) : undefined };
-    });
-    results.push({ contents, shared: files.length, shareS, ...started });
-    console.error(`${system.name}: ${JSON.stringify(results.at(-1))}`);
-  }
-  return results;
-}
-
 /** Downloads each of these numbers of contents by their sha1s, with one command. */
 export async function get(system: ContentsSystem, folder: string, counts: number[]): Promise<Getting[]> {
-  const { get: start } = system;
-  if (!start) return [];
   const files = makeFiles(folder, Math.max(...counts), DOWNLOAD_BYTES);
   return await withPeer(system, join(folder, 'seeder'), files, async (seeder, listed, { trackerPort }) => {
     await seeder.share();
@@ -76,7 +32,7 @@ export async function get(system: ContentsSystem, folder: string, counts: number
     for (const contents of counts) {
       const [home, out] = [mkdtempSync(join(folder, 'getter-')), mkdtempSync(join(folder, 'out-'))];
       const [beganMs, seeded] = [performance.now(), processSeconds(seeder.program.pid)];
-      const program = await start({ home, trackerPort }, sha1s.slice(0, contents), out);
+      const program = await system.get({ home, trackerPort }, sha1s.slice(0, contents), out);
       try {
         await whileRunning(program, program.ready.done);
         const [getS, seedS] = [processSeconds(program.pid), processSeconds(seeder.program.pid) - seeded];
@@ -124,21 +80,11 @@ async function untilListed({ trackerPort }: PeerSettings, seeders: number): Prom
   }
 }
 
-async function whileRunning(program: Program<unknown>, work: Promise<void>): Promise<void> {
+/** @throws Error if the program ends, or the work takes too long */
+export async function whileRunning(program: Program<unknown>, work: Promise<unknown>): Promise<void> {
   const late = delay(PATIENCE_MS, `was not done within ${PATIENCE_MS} ms`, { ref: false });
-  const problem = await Promise.race([work, program.ended.then(() => 'ended too early'), late]);
+  const problem = await Promise.race([work.then(() => undefined), program.ended.then(() => 'ended too early'), late]);
   if (problem) throw new Error(`a peer ${problem}`);
-}
-
-async function watchIdle(pid: number, seconds: number): Promise<Holding['idle']> {
-  await delay(SETTLE_MS);
-  const began = processSeconds(pid);
-  await delay(seconds * 1_000);
-  return {
-    percent: (100 * (processSeconds(pid) - began)) / seconds,
-    mib: memoryMib(pid, 'resident'),
-    descriptors: readdirSync(`/proc/${pid}/fd`).length,
-  };
 }
 
 function makeFiles(folder: string, count: number, bytes: number): string[] {

@@ -15,6 +15,7 @@ export const readlink = delayed(fs.readlinkSync);
 export const realpath = delayed(fs.realpathSync);
 export const rename = delayed(fs.renameSync);
 export const rm = delayed(fs.rmSync);
+export const rmdir = delayed(fs.rmdirSync);
 export const stat = delayed(fs.statSync);
 export const statfs = delayed(fs.statfsSync);
 export const utimes = delayed(fs.utimesSync);

@@ -1,11 +1,9 @@
 // Costs that grow unnoticed. These tests count, so they give the same result on a busy machine.
 
 import assert from 'node:assert/strict';
-import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { writeHeapSnapshot } from 'node:v8';
+import { globSync, readFileSync } from 'node:fs';
 import { Exam } from './exam.ts';
+import { heapSnapshot } from './heap.ts';
 import { simulate } from './simulate.ts';
 
 const MINUTE_MS = 60_000;
@@ -13,12 +11,6 @@ const MORE_VERSIONS = 12;
 /** With a tenth to spare. A higher number needs a reason. */
 const MOST_IDLE_EVENTS = { alone: 550, waiting: 1_300 };
 const MOST_OBJECTS_PER_SHARE = 51;
-
-/** It must not wait, because simulated time would pass meanwhile. */
-function heapSnapshot() {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'swarmkeeper-heap-'));
-  return JSON.parse(readFileSync(writeHeapSnapshot(join(folder.path, 'heap.json')), 'utf8'));
-}
 
 /** Counts the living objects of each class of the peer. */
 function liveObjects() {

@@ -26,6 +26,20 @@ export class TestCatalogue {
   retire({ sha1 }: { sha1: string }): void {
     this.changes.push({ sha1, isRetired: true });
   }
+
+  /** Returns undefined if it has no such URL. */
+  bodyOf({ pathname, searchParams }: URL): string | Uint8Array | undefined {
+    const { changes: all, torrents, urls } = this;
+    const link = `<atom:link rel="${CHANGES_RELATION}" href="changes.json?passkey=${PASSKEY}"/>`;
+    if (pathname === '/torrents/feed.xml') return rss('', link);
+    if (pathname !== '/torrents/changes.json') return torrents.get(pathname.replace(/^\/torrents\/|\.torrent$/g, ''));
+    const cursor = Number(searchParams.get('after'));
+    const isReset = cursor > all.length;
+    const after = isReset ? 0 : cursor;
+    const changes = all.slice(after, after + PAGE);
+    const end = after + changes.length;
+    return JSON.stringify({ changes, cursor: String(end), hasMore: end < all.length, isReset, urls });
+  }
 }
 
 /** A web server on loopback, with files and perhaps a private catalogue. Unlike a real tracker, it fails on request. */
@@ -59,25 +73,11 @@ export class FeedSite {
     if (this.fault === 'hang') return;
     const url = new URL(request.url!, 'http://site');
     const isRefused = this.#catalogue && url.searchParams.get('passkey') !== PASSKEY;
-    const body = this.files.get(url.pathname) ?? this.#fromCatalogue(url);
+    const body = this.files.get(url.pathname) ?? this.#catalogue?.bodyOf(url);
     const etag = `"${body?.length}"`;
     const found = request.headers['if-none-match'] === etag ? 304 : 200;
     const status = this.fault ? 503 : isRefused ? 401 : body === undefined ? 404 : found;
     this.log.push(`${url.pathname} ${status}`);
     response.writeHead(status, { etag }).end(status === 200 ? body : undefined);
-  }
-
-  #fromCatalogue({ pathname, searchParams }: URL): string | Uint8Array | undefined {
-    if (!this.#catalogue) return undefined;
-    const { changes: all, torrents, urls } = this.#catalogue;
-    const link = `<atom:link rel="${CHANGES_RELATION}" href="changes.json?passkey=${PASSKEY}"/>`;
-    if (pathname === '/torrents/feed.xml') return rss('', link);
-    if (pathname !== '/torrents/changes.json') return torrents.get(pathname.replace(/^\/torrents\/|\.torrent$/g, ''));
-    const cursor = Number(searchParams.get('after'));
-    const isReset = cursor > all.length;
-    const after = isReset ? 0 : cursor;
-    const changes = all.slice(after, after + PAGE);
-    const end = after + changes.length;
-    return JSON.stringify({ changes, cursor: String(end), hasMore: end < all.length, isReset, urls });
   }
 }

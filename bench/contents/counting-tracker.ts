@@ -7,7 +7,7 @@ const REPLY = encode({ interval: 1_800, complete: 1, incomplete: 0, peers: '' })
 /** More than a client's burst. A dropped connection would cost it a second. */
 const BACKLOG = 4_096;
 
-/** An HTTP tracker on loopback that notices at once when a client has announced all its torrents as complete. */
+/** An HTTP tracker on loopback that notices immediately when a client has announced all its torrents as complete. */
 export class CountingTracker implements Disposable {
   #round: { readonly seeded: Set<string>; readonly count: number; readonly done: () => void } | undefined;
   readonly #server = createServer(({ url = '' }, response) => {

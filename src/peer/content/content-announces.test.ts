@@ -32,7 +32,7 @@ function seed(options = {}) {
   return { clock: network.clock, site, announces, become, renewPasskey, heard };
 }
 
-test('a new passkey is announced at once, although the refusal of the old one asked for a long pause', async () => {
+test('a new passkey is announced immediately, although the refusal of the old one asked for a long pause', async () => {
   const { clock, site, announces, renewPasskey, heard } = seed();
   await clock.advance(1_000);
   site.validPasskeys.delete('old');

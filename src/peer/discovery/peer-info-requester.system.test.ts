@@ -292,8 +292,10 @@ describe('a requester with one tracker', () => {
     assert.equal(await announcing.stop(200), true);
     const content = new AnnouncedTestContent(3004);
     a.requester.announce(content, content);
+    const complete = new AnnouncedTestContent(3005, { current: COMPLETE });
+    a.requester.announce(complete, complete);
     await using _ = await startSwarmkeeper({ network });
-    await waitFor('the answer', () => content.answers.length > 0);
+    await waitFor('the answers', () => content.answers.length > 0 && complete.answers.length > 0);
   });
 
   test("refuses an interface address that is not one of this machine's", async () => {

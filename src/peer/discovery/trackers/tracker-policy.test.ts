@@ -168,7 +168,7 @@ test("never asks the addresses of a name that a stranger's torrent may not reach
   );
 });
 
-test('is busy while a tracker has more announces than it may get at once', async () => {
+test('is busy while a tracker has more announces than it may get at the same time', async () => {
   const network = new SimulatedTrackers();
   const url = network.url('http', network.add('slow'));
   for (let i = 0; i < MAX_IN_FLIGHT; i++) announce(network, [[url]]);

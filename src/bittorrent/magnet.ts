@@ -98,6 +98,11 @@ export function formatMagnet(magnet: Magnet): string {
   return `magnet:?${fields.join('&')}`;
 }
 
+/** Returns whether `Magnet.selectOnly` has the file with this index. */
+export function isSelected(ranges: readonly FileRange[], index: number): boolean {
+  return ranges.some(([first, last]) => index >= first && index <= last);
+}
+
 /** Parses `host:port` or `[IPv6]:port`. Returns undefined for anything else, including port 0. */
 export function parseEndpoint(text: string): PeerEndpoint | undefined {
   const match = ENDPOINT.exec(text);

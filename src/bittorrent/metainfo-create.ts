@@ -1,7 +1,7 @@
 // Creates torrent files in three steps: `planContent` lays out the files, the caller hashes the pieces of that layout, and
 // `encodeInfo` writes the info dictionary. Parsing the result gives the same layout.
 
-import { type BencodeInput, encode } from './bencode.ts';
+import { type BencodeDictionary, type BencodeInput, decodePrefix, encode } from './bencode.ts';
 import { joinBytes } from './byte-parts.ts';
 import { type ContentLayout, layOut } from './content-layout.ts';
 import { NO_FOLDER } from './files/file-columns.ts';
@@ -142,6 +142,26 @@ export function encodeMetainfo(info: Uint8Array | readonly Uint8Array[], fields:
   return joinBytes([head, INFO_KEY, ...[info].flat(), tail]);
 }
 
+/** Returns a torrent file with other trackers and web seeds. Its other fields keep their bytes. */
+export function withSources(
+  torrent: Uint8Array,
+  tiers: readonly (readonly string[])[],
+  webSeeds: readonly string[],
+): Uint8Array {
+  const root = decodePrefix(torrent, { lenient: true, maxBytes: torrent.length, maxValues: torrent.length }).value;
+  const fields = new Map<string, Uint8Array>();
+  for (const [key] of root as BencodeDictionary) fields.set(key, (root as BencodeDictionary).span(key)!);
+  const sources = { announce: tiers[0]?.[0], 'announce-list': tiers, 'url-list': webSeeds };
+  for (const [key, value] of Object.entries(sources)) {
+    if (value?.length) fields.set(key, encode(value));
+    else fields.delete(key);
+  }
+  const keyBytes = (key: string) => encode(Uint8Array.from(key, (character) => character.charCodeAt(0)));
+  const sorted = [...fields.keys()].sort().flatMap((key) => [keyBytes(key), fields.get(key)!]);
+  return joinBytes([DICTIONARY_START, ...sorted, LIST_END]);
+}
+
+const DICTIONARY_START = new TextEncoder().encode('d');
 const FILES_START = new TextEncoder().encode('d5:filesl');
 const LIST_END = new TextEncoder().encode('e');
 const INFO_KEY = new TextEncoder().encode('4:info');

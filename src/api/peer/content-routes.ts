@@ -19,6 +19,7 @@ import { refuse } from './peer-errors.ts';
 import { versionWithFiles } from './peer-routes.ts';
 import {
   ContentParamsSchema,
+  ItemLimitsSchema,
   PeerContentSchema,
   PeersSchema,
   PiecesSchema,
@@ -129,6 +130,22 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
       },
       handler: async ({ params: { sha1 }, body: { paths, isWanted } }) => {
         await peer.choose(sha1, paths, isWanted).catch(refuse);
+        return await peer.status(sha1);
+      },
+    });
+
+    app.route({
+      method: 'PUT',
+      url: '/api/v1/contents/:sha1/seeding-limits',
+      schema: {
+        operationId: 'setContentLimits',
+        summary: "Set when a content stops seeding, in place of the peer's limits",
+        params: ContentParamsSchema,
+        body: ItemLimitsSchema,
+        response: { 200: PeerContentSchema, 400: ErrorSchema, 404: ErrorSchema, 422: ErrorSchema },
+      },
+      handler: async ({ params: { sha1 }, body }) => {
+        await peer.setSeedingLimits(sha1, body).catch(refuse);
         return await peer.status(sha1);
       },
     });

@@ -113,6 +113,17 @@ const WebSchema = z
   })
   .meta({ id: 'Web', description: 'Only for a file from a web server' });
 
+const ratio = z
+  .number()
+  .nonnegative()
+  .meta({ description: 'Bytes uploaded per byte of the content; 0 means no limit' });
+const seconds = z.int().nonnegative().meta({ description: 'Time spent seeding; 0 means no limit' });
+
+export const ItemLimitsSchema = z.strictObject({ ratio: ratio.optional(), seconds: seconds.optional() }).meta({
+  id: 'ItemLimits',
+  description: 'A complete download stops seeding at the first limit that it reaches. Omitted limits stay as they are',
+});
+
 export const PeerContentSchema = z
   .object({
     id: Sha1Schema.meta({
@@ -130,7 +141,10 @@ export const PeerContentSchema = z
     state: z.enum(['metadata', 'checking', 'downloading', 'seeding', 'paused']).meta({
       description: '`metadata`: looking for peers that know its files. `seeding`: complete and shared with others',
     }),
-    reason: z.string().nullable().meta({ description: 'Why it is paused; null if the user paused it' }),
+    reason: z
+      .string()
+      .nullable()
+      .meta({ description: 'Why it is paused; null if the user paused it, or if it has finished seeding' }),
     reasonCode: z.string().nullable().meta({
       description:
         'The reason as a code. FILE_EXISTS or FOLDER_EXISTS: a file or folder of the user has the same name; resume with `overwrite`, `folder` or `saveAs`',
@@ -165,6 +179,16 @@ export const PeerContentSchema = z
     }),
     downloaded: bytes.meta({ description: 'Bytes received from peers since the peer started' }),
     uploaded: bytes.meta({ description: 'Bytes sent to peers since the peer started' }),
+    totals: z.object({ downloaded: bytes, uploaded: bytes, seedingSeconds: count }).optional().meta({
+      description: 'The same in all runs together, and the time spent seeding; missing until its files are open',
+    }),
+    seedingLimits: z
+      .object({ ratio, seconds })
+      .optional()
+      .meta({ description: 'Its own limits, or else those of the peer; missing if it has none' }),
+    hasFinishedSeeding: z.boolean().optional().meta({
+      description: 'True if it is complete, and paused because it has reached a limit. Resuming it lifts that limit',
+    }),
     downloadSaved: bytes.optional().meta({
       description: 'The part of `downloaded` that compression has kept off the network; missing if there is none',
     }),
@@ -311,6 +335,7 @@ export const AddContentSchema = z.strictObject({
   previous: z.boolean().default(false).meta({
     description: 'Bring back the version that the last update replaced; `content` is the name of the download',
   }),
+  seedingLimits: ItemLimitsSchema.optional(),
   paused: z.boolean().default(false).meta({ description: 'Add the content without starting the download' }),
   follow: z.boolean().default(false).meta({
     description: 'Keep it at the newest version of its publisher. This also works for a download that the peer has',

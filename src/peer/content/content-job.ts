@@ -20,7 +20,7 @@ export interface ContentJob {
 }
 
 /** The URLs are not part of `magnet`: escaping them could make it too long to be read again. */
-interface SavedLink extends Pick<PeerContentOptions, 'folder' | 'saveAs'>, LinkUrls {
+interface SavedLink extends Pick<PeerContentOptions, 'folder' | 'saveAs' | 'seedingLimits' | 'selectOnly'>, LinkUrls {
   readonly magnet: string;
   /** `PeerContentOptions.expected`. */
   readonly offered?: PeerContentOptions['expected'];
@@ -30,6 +30,8 @@ interface SavedLink extends Pick<PeerContentOptions, 'folder' | 'saveAs'>, LinkU
 export interface ContentOwner {
   /** A content was added or removed, or may have learned its place. This is called before any listener. */
   contentChanged(sha1: string): void;
+  /** Returns whether the owner decides when a content runs, for example because it follows its versions. */
+  drives(sha1: string): boolean;
   /** By sha1. */
   contentJobs(): Map<string, ContentJob>;
   contentJob(sha1: string): ContentJob | undefined;
@@ -47,13 +49,16 @@ export function jobOf(content: PeerContent): ContentJob | undefined {
     metainfo,
     webSeeds,
     torrentUrls,
+    selectOnly,
+    seedingLimits,
   } = content.download ? NOTHING_PENDING : content.wanted;
   if (update) return { isPaused, publisher, update };
   // As a magnet link, a sent content would be announced after a restart. The caller must add it again instead.
   if (content.download || content.sent || content.isStaged || metainfo)
     return isPaused || publisher !== undefined ? { isPaused, preview, publisher } : undefined;
   const magnet = formatMagnet({ infoHash, trackers: tiers.flat(), peers: [], ...(name !== undefined && { name }) });
-  return { isPaused, preview, publisher, link: { magnet, folder, saveAs, offered: expected, webSeeds, torrentUrls } };
+  const link = { magnet, folder, saveAs, offered: expected, webSeeds, torrentUrls, selectOnly, seedingLimits };
+  return { isPaused, preview, publisher, link };
 }
 
 /** Returns the options that start the download of a saved link again. */

@@ -5,6 +5,7 @@ import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import type { SeedingLimits } from '../base/seeding.ts';
 import type { Content as StoredContent } from '../store/database/database.ts';
 import { toStoreError } from '../store/messages/storage-messages.ts';
 import { ContentVersion } from '../swarm/versions/content-version.ts';
@@ -12,9 +13,10 @@ import { type ContentOwner, jobOf, optionsOfLink } from './content-job.ts';
 import type { PeerContentOptions, StartMode } from './content-options.ts';
 import type { DownloadManager } from './download-manager.ts';
 import type { ContentGetOptions } from './get-options.ts';
+import { LateDisks } from './late-disks.ts';
 import type { PeerContent, PeerSources } from './peer-content.ts';
+import { mergeSources, type SourceChanges } from './torrent-sources.ts';
 import { checkedName, type WantedContent } from './wanted-content.ts';
-import { withWebSeeds } from './with-web-seeds.ts';
 
 /** Contents that are opened at the same time at a start, so that the threads exchange their messages in batches. */
 const RESTORED_TOGETHER = 64;
@@ -53,6 +55,7 @@ export class ContentList {
   readonly #pausedSentContents = new Set<string>();
   /** Owns removals, and the farewells of retired contents. */
   readonly #scope: Scope;
+  readonly #lateDisks: LateDisks;
   #owner: ContentOwner | undefined;
   /** True once the contents of earlier runs are resumed. */
   #savesJobs = false;
@@ -61,11 +64,13 @@ export class ContentList {
     this.#manager = manager;
     this.#scope = manager.scope.child();
     this.#sources = sources;
+    this.#lateDisks = new LateDisks(this.#scope);
   }
 
   /** Call this before any content is added. */
   setOwner(owner: ContentOwner): void {
     this.#owner = owner;
+    this.#manager.isDriven = (sha1) => owner.drives(sha1);
   }
 
   get all(): readonly PeerContent[] {
@@ -139,30 +144,50 @@ export class ContentList {
 
   /**
    * Downloads a content, or returns the existing one. A download from an earlier run resumes without fetching its
-   * metadata again.
+   * metadata again. A known content gets the torrent file, the trackers and the web seeds that it lacks.
    * @throws {WantedError} BAD_NAME
    */
   async download(
     wanted: WantedContent,
-    { start, onFailure, folder, peers = [], ...options }: ContentGetOptions,
+    { start, onFailure, onChanges, folder, peers = [], ...options }: ContentGetOptions,
   ): Promise<PeerContent> {
     if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
     const sha1 = formatInfoHash(wanted.infoHash);
-    const torrent = wanted.metainfo ?? (await this.#manager.storage.storedVersion(sha1))?.metainfo;
-    const metainfo = torrent && withWebSeeds(torrent, wanted.webSeeds);
+    const stored = (await this.#manager.storage.storedVersion(sha1))?.metainfo;
+    const ofStored = stored && mergeSources({ metainfo: stored }, wanted);
+    const metainfo = ofStored?.merged.metainfo ?? stored ?? wanted.metainfo;
     while (this.#handOvers.has(sha1)) await this.#replacing.drained(sha1);
     const named = [...wanted.peers, ...peers].map((peer) => ({ ...peer, isNamed: true }));
+    const isListed = this.get(sha1) !== undefined;
     const content = await this.add(
       { ...wanted, ...options, metainfo, folder: resolve(folder), peers: named },
       start,
       onFailure,
     );
+    const changes = isListed ? await this.addSources(sha1, wanted) : ofStored?.changes;
+    if (changes) onChanges?.(changes);
     content.retryManifest();
     if (start === 'run' && content.isPreview && !content.hasTorrent) {
       content.endPreview();
       await this.resume(sha1);
     }
     return content;
+  }
+
+  /** See `PeerContent.addSources`. */
+  async addSources(sha1: string, given: WantedContent): Promise<SourceChanges | undefined> {
+    const changes = await this.get(sha1)?.addSources(given);
+    if (!changes) return undefined;
+    await this.#save(sha1);
+    this.tell(sha1);
+    return changes;
+  }
+
+  /** See `PeerContent.setSeedingLimits`. */
+  async setSeedingLimits(sha1: string, limits: SeedingLimits): Promise<void> {
+    await this.get(sha1)?.setSeedingLimits(limits);
+    await this.#save(sha1);
+    this.tell(sha1);
   }
 
   /** Returns the version of a content of this or an earlier run, even if it is not open. */
@@ -278,6 +303,7 @@ export class ContentList {
     // The job of a paused content must outlast its rows.
     if (content || !this.#removals.has(sha1)) this.#owner?.contentChanged(sha1);
     if (!content && !this.#reported.has(sha1)) return;
+    if (content) this.#lateDisks.changed(content);
     if (!content) this.#reported.delete(sha1);
     else if (content !== this.#reported.get(sha1)) {
       this.#reported.set(sha1, content);

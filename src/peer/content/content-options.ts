@@ -1,5 +1,6 @@
-import type { LinkUrls } from '../../bittorrent/magnet.ts';
+import type { FileRange, LinkUrls } from '../../bittorrent/magnet.ts';
 import type { Sent } from '../../bittorrent/metainfo.ts';
+import type { SeedingLimits } from '../base/seeding.ts';
 import type { NetworkIds } from '../discovery/network/audience.ts';
 import type { FileCopies, FollowedLinks } from '../disk/file-layer.ts';
 import type { Place } from '../disk/place.ts';
@@ -45,6 +46,10 @@ export interface AddOptions {
   readonly saveAs?: string | undefined;
   /** The sha1 of an earlier version. Its file list and its manifest are the base for differences. */
   readonly replaces?: string | undefined;
+  /** The files that its magnet link selects (BEP 53). It counts unless `choices` says which are wanted. */
+  readonly selectOnly?: readonly FileRange[] | undefined;
+  /** Returns whether it may seed the same files as another content, in place. Default: it gets its own copy. */
+  readonly mayJoin?: ((sha1: string) => boolean) | undefined;
   /** Is called when the torrent is known, before the store opens it. The caller can stage the download then. */
   readonly beforeOpening?: ((metainfo: Uint8Array) => Promise<void>) | undefined;
 }
@@ -85,6 +90,8 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   readonly neighbours?: readonly KnownPeer[] | undefined;
   /** Trackers from a magnet link. */
   readonly trackers?: readonly string[] | undefined;
+  /** Omitted limits stay as they are stored. */
+  readonly seedingLimits?: SeedingLimits | undefined;
   /** When the user shared it in this run, Unix time in milliseconds. */
   readonly sharedMs?: number | undefined;
   /** If it is complete, it is not announced before this resolves. */

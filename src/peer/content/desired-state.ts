@@ -24,6 +24,8 @@ export class DesiredState {
   hold: Extract<Obstacle, { name: 'failed' }> | undefined;
   /** The owner is replacing the content, and would miss any file that is created now. No command clears this. */
   isReplaced = false;
+  /** It has reached a seeding limit. A command that may need to download or check something clears this. */
+  isSeedingOver = false;
   /** When all pieces must be marked as unverified. */
   allUnverified: 'now' | 'at the resume' | undefined;
   /** Single pieces that must be marked as unverified. */

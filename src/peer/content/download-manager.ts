@@ -1,5 +1,5 @@
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { isSelected, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
 import type { LocalInterface } from '../../net/discovery/local-interfaces.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
@@ -9,12 +9,15 @@ import { PskTls } from '../base/encryption/psk-tls.ts';
 import { SentKeys } from '../base/encryption/sent-keys.ts';
 import { unwantedFiles } from '../base/file-choice.ts';
 import { newPeerId } from '../base/new-peer-id.ts';
+import type { SeedingLimits } from '../base/seeding.ts';
 import type { PeerLink, PeerLinkEvents, PeerListener, PeerTransport } from '../base/transport/peer-transport.ts';
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
+import type { Place } from '../disk/place.ts';
 import { groupNotCopied } from '../disk/tree/not-copied.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { infoSavedAs } from '../store/base/content-info.ts';
 import { readMetainfo } from '../store/base/local-metainfo.ts';
+import { visibleName } from '../store/database/saved-name.ts';
 import type { OpenContent, Purpose } from '../store/messages/storage-messages.ts';
 import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
@@ -38,7 +41,7 @@ import {
   type PeerSources,
   type StartMode,
 } from './peer-content.ts';
-import type { SeedingLimits } from './seeding-limits.ts';
+import { TotalsWriter } from './totals-writer.ts';
 
 const TICK_MS = 1_000;
 
@@ -109,7 +112,10 @@ export class DownloadManager implements ContentHost {
   readonly downloadLimiter: RateLimiter;
   /** Opens connections with encryption where it is needed. */
   readonly transport: PeerTransport;
+  /** The list of contents replaces it when it gets an owner. */
+  isDriven: (sha1: string) => boolean = () => false;
   readonly #options: DownloadManagerOptions;
+  readonly #totals: TotalsWriter;
   /** The incoming links that have proven a key of a sent content. */
   readonly #proven = new WeakMap<PeerLink, PeerContent>();
   /**
@@ -166,6 +172,7 @@ export class DownloadManager implements ContentHost {
       applied: (sha1, notCopied) => this.reportNotCopied(sha1, notCopied),
       manifestSaved: (sha1, hash) => this.download(sha1)?.manifest.replace(hash),
     });
+    this.#totals = new TotalsWriter(this.contents, this.storage, this.scope);
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
     this.downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
     this.#blobServer = new BlobServer(this.#uploadLimiter, this.#networkScope);
@@ -207,6 +214,10 @@ export class DownloadManager implements ContentHost {
   /** Replaces both limits, with immediate effect. */
   setSeedingLimits(limits: SeedingLimits): void {
     this.#seedingLimits = limits;
+    for (const content of this.contents.all) {
+      content.checkLimits();
+      content.wake();
+    }
   }
 
   download(sha1: string): Download | undefined {
@@ -241,6 +252,7 @@ export class DownloadManager implements ContentHost {
     if (options.expected) there?.setExpected(options.expected);
     there?.versions.learn(options);
     there?.addPeers([...(options.peers ?? []), ...(options.neighbours ?? [])]);
+    if (options.seedingLimits) await there?.setSeedingLimits(options.seedingLimits);
     if (there) return there;
     const content = new PeerContent(this, sources, options);
     this.contents.add(content);
@@ -269,6 +281,7 @@ export class DownloadManager implements ContentHost {
     const { Download } = await import('../swarm/download.ts');
     await options.beforeOpening?.(options.metainfo);
     const opened = await this.#filesQueue.run(content.sha1, () => this.#openFiles(content, options));
+    if (opened) content.seeding.restore(opened.seeding ?? (await this.storage.seeding(content.sha1)));
     if (!opened || content.scope.isClosed) return undefined;
     content.versions.opened(opened.version, opened.have.isFull);
     return new Download(this.#downloadOptions(content, options, opened, isNamed));
@@ -316,6 +329,25 @@ export class DownloadManager implements ContentHost {
         uploadSlots,
       },
     };
+  }
+
+  /**
+   * Returns whether a new torrent can seed the files of another content in place.
+   * @param scope closing it cancels the hashing
+   * @throws {StoreError}
+   */
+  async canCrossSeed(
+    metainfo: Uint8Array,
+    place: Place,
+    mayJoin: AddOptions['mayJoin'],
+    scope: Scope,
+  ): Promise<boolean> {
+    const others = mayJoin ? await this.storage.contentsAt(place) : [];
+    const { info } = readMetainfo(metainfo);
+    if (others.length === 0 || others.includes(formatInfoHash(info.infoHash)) || !others.every(mayJoin!)) return false;
+    // Few names are taken.
+    const { hasSameFiles } = await import('./cross-seed.ts');
+    return await hasSameFiles(this.storage, { info, place, other: others[0], signal: scope.signal });
   }
 
   /** Shows and stores what the disk could not take of a content's manifest. */
@@ -388,6 +420,7 @@ export class DownloadManager implements ContentHost {
     await this.#listener?.close();
     await Promise.all(this.contents.all.map((content) => content.stopped()));
     await this.#filesQueue.drained();
+    await this.#totals.saveAll();
     await this.storage.close().finally(() => this.scope.close());
   }
 
@@ -398,8 +431,12 @@ export class DownloadManager implements ContentHost {
 
   async #openFiles({ sha1, scope, versions }: PeerContent, options: AddOptions): Promise<OpenContent | undefined> {
     if (scope.isClosed) return undefined;
-    const { metainfo, manifest, folder, saveAs, hashedStates, follows, copies, areCopies, choices } = options;
+    const { metainfo, manifest, folder, hashedStates, follows, copies, areCopies, choices, selectOnly } = options;
     const { info } = readMetainfo(metainfo);
+    const name = options.saveAs ?? visibleName(info.name);
+    const isCrossSeed = await this.canCrossSeed(metainfo, { folder, savedAs: name }, options.mayJoin, scope);
+    if (scope.isClosed) return undefined;
+    const saveAs = isCrossSeed ? name : options.saveAs;
     const hashed = hashedStates && { states: hashedStates, unreadPieces: options.unreadPieces, areCopies };
     const purpose: Purpose = hashed && !options.isDownload ? 'share' : choices ? 'get' : 'resume';
     const isSequential = choices?.sequential;
@@ -407,9 +444,10 @@ export class DownloadManager implements ContentHost {
     const version = versions.known.pinnedKey === undefined ? undefined : versions.known.stored;
     const opened = await this.storage
       .of(sha1)
-      .open({ ...wanted, version, replaces: options.replaces }, info.pieceCount);
-    if (!choices?.wants) return opened;
-    const unwanted = unwantedFiles(info, choices.wants);
+      .open({ ...wanted, version, isCrossSeed, replaces: options.replaces }, info.pieceCount);
+    const wants = choices?.wants ?? (selectOnly && ((_: unknown, index: number) => isSelected(selectOnly, index)));
+    if (!wants) return opened;
+    const unwanted = unwantedFiles(info, wants);
     await this.storage.of(sha1).choose(unwanted);
     return { ...opened, unwanted };
   }
@@ -488,6 +526,7 @@ export class DownloadManager implements ContentHost {
 
   #tick(): void {
     this.#dialer.connectCrowdedOut();
+    this.#totals.tick(this.scope.clock.now());
     for (const content of this.contents.active) {
       if (content.tick(this.scope.clock.now())) this.#dialer.connect(content);
       else this.contents.rest(content);

@@ -29,6 +29,7 @@ export function stopOf(desired: DesiredState, { hasTorrent, download }: ContentF
   const searches = mode === 'run' || mode === 'preview';
   const isPaused = download ? mode !== 'run' && !desired.wantsCheck : !searches && !hasTorrent;
   if (isPaused) return { to: { name: 'paused' }, because: 'the user wants it so' };
+  if (desired.isSeedingOver) return { to: { name: 'paused' }, because: 'it has reached a seeding limit' };
   return isBeingReplaced(desired, download) ? { to: REPLACED, because: 'an update replaces it' } : undefined;
 }
 

@@ -12,6 +12,7 @@ import { isOnLink } from '../../net/nearby.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
+import type { SeedingLimits } from '../base/seeding.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress, TrackerReport } from '../discovery/announcement.ts';
 import type { Audience } from '../discovery/network/audience.ts';
@@ -30,10 +31,12 @@ import type { WebSeedProblem } from '../swarm/web/web-seed.ts';
 import { ContentAnnounces, type PeerSources } from './content-announces.ts';
 import { ContentLoop, type LoopedContent } from './content-loop.ts';
 import type { AddOptions, AskedVisibility, PeerContentOptions, PreviewMode, StartMode } from './content-options.ts';
+import { ContentSeeding, type SeedingContent } from './content-seeding.ts';
 import { type ContentState, isStopped, type OpenFile, openFileOf, problemOf, shownState } from './content-state.ts';
 import { type ExpectedTorrent, requireExpected } from './expected-torrent.ts';
 import { isBeingReplaced, stopOf } from './next-state.ts';
 import { type ContentStall, StallWatch } from './stall.ts';
+import { type Described, mergeSources, type SourceChanges } from './torrent-sources.ts';
 
 export type { AddOptions, ContentState, PeerContentOptions, PeerSources, StartMode };
 
@@ -55,7 +58,10 @@ export interface ContentHost {
   readonly scope: Scope;
   readonly peerId: Uint8Array;
   readonly address: PeerEndpoint | undefined;
-  readonly storage: Pick<Storage, 'saveVersion' | 'external'>;
+  readonly storage: Pick<Storage, 'saveVersion' | 'external' | 'saveSeeding' | 'replaceTorrent'>;
+  readonly seedingLimits: SeedingLimits;
+  /** See `ContentOwner.drives`. */
+  readonly isDriven: (sha1: string) => boolean;
   /** Opens the files of a content. @returns undefined if it has closed meanwhile @throws {StoreError} */
   openDownload(content: PeerContent, options: AddOptions): Promise<Download | undefined>;
   /** Returns a search for its metadata (BEP 9), which is not started. */
@@ -64,7 +70,7 @@ export interface ContentHost {
   wake(content: PeerContent): void;
 }
 
-export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedContent {
+export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedContent, SeedingContent {
   readonly scope: Scope;
   readonly infoHash: Uint8Array;
   /** The info-hash, 40 digits. */
@@ -73,6 +79,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** Known addresses of its peers, from all sources. The search for metadata and the download both use them. */
   readonly candidates = new Candidates((host) => isOnLink(host, this.#manager.scope.clock));
   readonly versions: VersionKeeper;
+  readonly seeding: ContentSeeding;
   readonly stalls = new StallWatch(this, () => this.#events.emit({ type: 'stall' }));
   /** The search for its metadata. It also holds the connections while the files are opened and checked. */
   search: MetadataFetch | undefined;
@@ -93,6 +100,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** Its torrent file, once that is known. */
   #torrent: Uint8Array | undefined;
   #download: Download | undefined;
+  readonly #beganAsLink: boolean;
   readonly #addedMs: number;
   #publication: Uint8Array | undefined;
   /** What announces, connections and listeners have followed last. */
@@ -102,11 +110,13 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.#manager = manager;
     this.#sources = sources;
     this.#options = options;
+    this.#beganAsLink = options.metainfo === undefined;
     this.infoHash = options.infoHash;
     this.sha1 = formatInfoHash(options.infoHash);
     this.folder = options.folder;
     this.audience = sources.networks?.audience([]);
     this.versions = new VersionKeeper(this, options);
+    this.seeding = new ContentSeeding(this, options.seedingLimits);
     if (options.metainfo) this.#learn(options.metainfo);
     for (const peer of [...(options.peers ?? []), ...(options.neighbours ?? [])]) this.candidates.add(peer);
     // Only now, because an invalid torrent must leave nothing behind.
@@ -195,6 +205,25 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** Whether the user paused it, or wants to look at its files before it is downloaded. */
   get isPausedByHand(): boolean {
     return this.#loop.desired.mode !== 'run';
+  }
+
+  /** True if it is complete, and rests because it has reached a seeding limit. */
+  get hasFinishedSeeding(): boolean {
+    const isComplete = this.#loop.state.name === 'paused' && this.#download?.hasWantedPieces === true;
+    return isComplete && this.seeding.reached.length > 0;
+  }
+
+  /** The user's own files, and those that were sent to this machine, are offered until the user removes them. */
+  get defaultLimits(): SeedingLimits | undefined {
+    return this.#download?.isShared || this.sent ? undefined : this.#manager.seedingLimits;
+  }
+
+  get isDriven(): boolean {
+    return this.#manager.isDriven(this.sha1);
+  }
+
+  get waitsForDisk(): boolean {
+    return problemOf(this.#loop.state)?.code === 'UNMOUNTED' && !this.scope.isClosed && !this.isDriven;
   }
 
   /** Whether it was added with `beforeOpening`. After a restart, the caller then adds it again. */
@@ -416,8 +445,50 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     const isRunning = !isStopped(loop.state) && !this.isOpening;
     loop.desired.mode = this.isPreview && !this.hasTorrent ? 'preview' : 'run';
     loop.desired.obstacle = undefined;
+    loop.desired.isSeedingOver = false;
     if (overwrite) this.#download?.files.allowOverwriting();
     await loop.reach(() => isRunning || loop.isResting);
+  }
+
+  /** Tries again after a problem, but ends no pause of the user. */
+  retry(): void {
+    this.#loop.desired.obstacle = undefined;
+    this.#loop.update();
+  }
+
+  /** Sets limits of its own, and stores them. Omitted limits stay as they are. */
+  async setSeedingLimits(limits: SeedingLimits): Promise<void> {
+    this.seeding.setLimits(limits);
+    this.#options = { ...this.#options, seedingLimits: this.seeding.ownLimits };
+    this.checkLimits();
+    this.wake();
+    await this.#saveLimits();
+  }
+
+  /** Stops seeding at a limit, and starts again if the limit is lifted. */
+  checkLimits(): void {
+    const { desired } = this.#loop;
+    const wasOver = desired.isSeedingOver;
+    this.#followLimits();
+    if (desired.isSeedingOver !== wasOver) this.#loop.update();
+  }
+
+  /** Takes what another torrent file or link brings, and stores it. @returns undefined if nothing is new */
+  async addSources(given: Described): Promise<SourceChanges | undefined> {
+    const isStaged = this.#manager.storage.external(this.sha1) !== undefined;
+    const { merged, changes } = (!isStaged && !this.sent && mergeSources(this.wanted, given)) || {};
+    if (!merged || !changes) return undefined;
+    const { metainfo } = merged;
+    if (metainfo) this.#learn(metainfo);
+    this.#options = { ...this.#options, ...merged, areTrackersTyped: false };
+    // The search starts again with the new URLs, or is over.
+    if (this.#loop.step === 'search') this.search?.close();
+    if (changes.addedTrackers.length + changes.removedTrackers.length > 0) this.#announces.enterAnew();
+    await this.#loop.reach(() => !this.isOpening);
+    if (metainfo) await this.#manager.storage.replaceTorrent(this.sha1, metainfo);
+    if (metainfo && changes.addedWebSeeds.length > 0) this.#download?.connections.useWebSeeds(this.#metainfo!.webSeeds);
+    this.wake();
+    return changes;
   }
 
   /** Stops the content until `resume`, unless it stays stopped anyway. */
@@ -446,6 +517,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     const { desired } = this.#loop;
     desired.allUnverified = 'now';
     desired.wantsCheck = true;
+    desired.isSeedingOver = false;
     desired.obstacle = undefined;
     await this.#rest();
   }
@@ -473,8 +545,9 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     const isHashing = this.#loop.state.name === 'hashing' && !this.isPausedByHand;
     if (isHashing && !isMeant) return download.files.askForAll(overwrite);
     if (this.state === 'checking') await this.#rest();
-    await this.verify();
-    const isFinished = this.state === 'seeding' || this.#loop.state.name === 'gone';
+    // On its way back to rest, it finds the files that have changed.
+    await (this.hasFinishedSeeding && !this.isPausedByHand ? this.resume() : this.verify());
+    const isFinished = this.state === 'seeding' || this.hasFinishedSeeding || this.#loop.state.name === 'gone';
     const isNeeded = download.userModified.some(({ index }) => isMeant?.(index) ?? true);
     if (!isFinished || this.isPausedByHand || !isNeeded) return;
     download.files.askForAll(overwrite);
@@ -491,6 +564,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (!this.#download) return;
     const loop = this.#loop;
     const wantsMore = this.#download.files.choose(unwanted);
+    if (wantsMore) loop.desired.isSeedingOver = false;
     loop.desired.choice = { wantsMore: wantsMore || loop.desired.choice?.wantsMore === true };
     await loop.reach(() => loop.isResting || (loop.step === 'hash' && !loop.desired.choice));
     this.wake();
@@ -574,6 +648,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
 
   /** Ends all its work and its connections permanently. */
   disconnect(): void {
+    this.seeding.follow(false);
     void this.scope.close();
     this.#loop.update();
   }
@@ -586,6 +661,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   tick(nowMs: number): boolean {
     this.stalls.tick();
     this.#announces.tick(nowMs);
+    if (this.state === 'seeding' && this.seeding.reached.length > 0) this.checkLimits();
     const download = this.#download;
     if (!download) return this.state === 'metadata';
     if (!download.transfer && download.state === 'paused') return false;
@@ -663,7 +739,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
       void asking.close();
     });
     const linkedTrackers = new Set(this.tiers.flat());
-    if (torrent) this.#learn(torrent);
+    // The user may have given the torrent file meanwhile.
+    if (torrent && !this.#torrent) this.#learn(torrent);
     if (this.tiers.flat().some((url) => !linkedTrackers.has(url))) this.#announces.enterAnew();
     // These connections have proven no key.
     if (this.sent && !this.#options.sent) search.close();
@@ -682,6 +759,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.#options = { ...this.#options, hashedStates: undefined, manifest: undefined };
     if (this.version && download.manifest.expect(this.version.manifest)) download.manifest.begin();
     this.#download = download;
+    if (this.#options.seedingLimits) this.#saveLimits().catch((error) => this.fail(error));
     download.on((event) => {
       if (event.type !== 'piece' && event.type !== 'closed') this.#events.emit(event);
     });
@@ -699,13 +777,15 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (state === 'paused') this.#pauseSearch();
     if (state === 'seeding' && before?.state === 'downloading') this.candidates.markStale();
     if (state === 'seeding' && this.sent && !download!.isShared) this.#sources.guard?.noteArrived(this.place!);
-    this.#announces.followState(before?.state);
+    this.#followLimits();
+    // Trackers need not hear of a seeder that stops in the same moment.
+    if (state !== 'seeding' || !this.#loop.desired.isSeedingOver) this.#announces.followState(before?.state);
     if (before?.state === 'paused') this.candidates.retryAll();
     this.wake();
     if (download) download.followState(before?.state === 'paused');
     else this.#events.emit({ type: 'state', state, reason });
     this.#handOverLinks();
-    if (isOpen && !before?.isOpen && !this.#options.metainfo) {
+    if (isOpen && !before?.isOpen && this.#beganAsLink) {
       this.#announces.changed();
       this.#events.emit({ type: 'metainfo', metainfo: this.#torrent! });
     }
@@ -714,6 +794,17 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   release(): void {
     this.search?.close();
     this.#download?.close();
+  }
+
+  #followLimits(): void {
+    const { desired } = this.#loop;
+    const isSeeding = this.state === 'seeding' && !this.scope.isClosed;
+    this.seeding.follow(isSeeding);
+    if (isSeeding || desired.isSeedingOver) desired.isSeedingOver = this.seeding.reached.length > 0;
+  }
+
+  async #saveLimits(): Promise<void> {
+    if (this.#download) await this.#manager.storage.saveSeeding(new Map([[this.sha1, this.seeding.record]]), true);
   }
 
   /** @throws {StoreError} */

@@ -4,6 +4,7 @@ import { sep } from 'node:path';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { INFO_HASH_DIGITS, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import {
+  type FileRange,
   type LinkUrls,
   type Magnet,
   type MagnetError,
@@ -38,6 +39,8 @@ export interface WantedContent extends LinkUrls, AskedVisibility {
   /** Trackers of the torrent or magnet link. If empty, peers come only from the cluster and the user. */
   readonly trackers: readonly string[];
   readonly peers: readonly PeerEndpoint[];
+  /** See `AddOptions.selectOnly`. */
+  readonly selectOnly?: readonly FileRange[] | undefined;
   /** See `PeerContentOptions.neighbours`. */
   readonly neighbours?: readonly PeerEndpoint[] | undefined;
   /** How many other contents in the list have the same name. */

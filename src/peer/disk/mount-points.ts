@@ -95,7 +95,7 @@ export function awayDisk(mounts: readonly string[], folder: string, files: () =>
 }
 
 export function unmountedError(mount: string, path: string): FileError {
-  const message = `${mount} is not mounted, so ${path} cannot be changed; mount the disk again`;
+  const message = `${mount} is not mounted, so ${path} cannot be used; mount the disk again`;
   return new FileError('UNMOUNTED', path, message);
 }
 

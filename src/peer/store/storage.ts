@@ -1,7 +1,10 @@
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { machineOf } from '../../runtime/threads/machine.ts';
 import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../runtime/threads/worker-url.ts';
+import type { SeedingRecord } from '../base/seeding.ts';
 import type { Place } from '../disk/place.ts';
 import type { ContentStorage, ExternalStorage, StorageExtension } from './content-storage.ts';
 import type { ChunkPage, Content } from './database/database.ts';
@@ -9,6 +12,7 @@ import type { EarlierQuery } from './database/earlier-blob.ts';
 import type { StoredVersion } from './database/earlier-version.ts';
 import type { EntryCalls } from './database/entry-table.ts';
 import type { LiveRecord, NewRecord, PlacedRecord } from './database/version-records.ts';
+import { PieceHashing } from './hashing/piece-hashing.ts';
 import type {
   FileConditions,
   FileSurvey,
@@ -132,6 +136,34 @@ export class Storage {
     // During a repair, the row still describes the present version. The switch stores the new one.
     if (this.external(sha1)?.isSwitching === false) return;
     await this.#writing.call('saveVersion', sha1, stored);
+  }
+
+  async seeding(sha1: string): Promise<SeedingRecord> {
+    return await this.#writing.call('seeding', sha1);
+  }
+
+  /** @param records by sha1 */
+  async saveSeeding(records: ReadonlyMap<string, SeedingRecord>, isDurable: boolean): Promise<void> {
+    await this.#writing.call('saveSeeding', records, isDurable);
+  }
+
+  /** See `PeerDatabase.replaceTorrent`. */
+  async replaceTorrent(sha1: string, metainfo: Uint8Array): Promise<void> {
+    await this.#writing.call('replaceTorrent', sha1, metainfo);
+  }
+
+  /** Returns the sha1s of the contents that are saved at a place. */
+  async contentsAt(place: Place): Promise<string[]> {
+    return await this.#writing.call('contentsAt', place);
+  }
+
+  /** Opens files that belong to no content, to hash their pieces. @param info with their paths on this disk */
+  readOnly(folder: string, info: ContentInfo): AsyncDisposable & { check(piece: number): Promise<boolean> } {
+    const sha1 = formatInfoHash(info.infoHash);
+    const scope = this.#scope.child();
+    const hashing = new PieceHashing(scope);
+    hashing.open({ sha1, folder, info });
+    return { check: (piece) => hashing.check(sha1, piece), [Symbol.asyncDispose]: () => scope.close() };
   }
 
   /** Takes note that the user has shared a download, so that its removal leaves the files. */

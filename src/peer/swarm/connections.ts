@@ -88,7 +88,7 @@ export class Connections implements SessionOwner, LinkOwner {
   /** The sessions, and the web seeds that are in use. */
   readonly sources = new Map<PeerNumber, BlockSource>();
   /** Undefined if the torrent names none. */
-  readonly webSeeds: WebSeeds | undefined;
+  webSeeds: WebSeeds | undefined;
   /** Known addresses of peers. */
   readonly candidates: Candidates;
   /** Blocks received from all peers, and sent to them. */
@@ -103,6 +103,7 @@ export class Connections implements SessionOwner, LinkOwner {
   readonly compression: ContentCompression | undefined;
   readonly #port: () => number | undefined;
   readonly #parts: ConnectedParts;
+  readonly #random: Random;
   readonly #traffic: Traffic | undefined;
   readonly #faster: FasterNetwork;
   readonly #twins: TwinConnections;
@@ -135,13 +136,20 @@ export class Connections implements SessionOwner, LinkOwner {
     this.compression = compressionScope && new ContentCompression(this, compressorOf(compressionScope));
     this.brake = new ReceiveBrake(options.downloadLimiter, this.scope);
     this.exchange = new PieceExchange(this, options, parts);
-    if (!options.webSeeds?.length) return;
+    this.#random = options.random;
+    this.useWebSeeds(options.webSeeds ?? []);
+  }
+
+  /** Replaces the web seeds, and forgets what is known about the former ones. */
+  useWebSeeds(urls: readonly string[]): void {
+    this.webSeeds?.disconnectAll();
+    if (urls.length === 0) return;
     this.webSeeds = new WebSeeds(this, {
-      urls: options.webSeeds,
-      judge: parts.judge,
-      random: options.random,
+      urls,
+      judge: this.#parts.judge,
+      random: this.#random,
       newNumber: () => this.#nextNumber++,
-      tell: (problem) => parts.webSeedFailed?.(problem),
+      tell: (problem) => this.#parts.webSeedFailed?.(problem),
     });
   }
 

@@ -25,8 +25,8 @@ export interface PeerControl extends AsyncDisposable {
    */
   share(path: string, options?: ShareOptions): Promise<SharedContent>;
   /**
-   * Starts a download. A content that the peer has already stays as it is and where it is; only `files` adds to its
-   * wanted files.
+   * Starts a download. A content that the peer has already stays where it is. It gets the new trackers and web seeds,
+   * and `files` adds to its wanted files.
    * @param content the exact name of a shared content, a sha1, a magnet link, the path or URL of
    * a torrent file, or the URL of any other file
    */
@@ -35,8 +35,13 @@ export interface PeerControl extends AsyncDisposable {
   status(sha1: string): Promise<ContentStatus>;
   /** Stops downloading and sharing a content until `resume`. */
   pause(sha1: string): Promise<void>;
-  /** Continues a content that the user or a problem has paused. It is then offered in the present network too. */
+  /**
+   * Continues a content that the user or a problem has paused. It is then offered in the present network too. If it has
+   * finished seeding, this lifts the limits that it has reached.
+   */
   resume(sha1: string, options?: ResumeOptions): Promise<void>;
+  /** Sets the limits of one content. Omitted limits stay as they are. Rejects with BAD_REQUEST if it is followed. */
+  setSeedingLimits(sha1: string, limits: SeedingLimits): Promise<void>;
   /** Rejects with NOT_NOW while the state is `metadata`, as `choose` and `torrent` do. */
   files(sha1: string): Promise<FileStatus[]>;
   /**
@@ -111,7 +116,7 @@ export interface ContentStatus {
   /** The name of its file or folder on the disk. */
   readonly savedAs: string | null;
   readonly state: ContentState;
-  /** Why it is paused; null if the user paused it. */
+  /** Why it is paused; null if the user paused it, or if it has finished seeding. */
   readonly reason: string | null;
   /** FILE_EXISTS and FOLDER_EXISTS mean that something of the user is in the way; see `ResumeOptions`. */
   readonly reasonCode: string | null;
@@ -140,6 +145,14 @@ export interface ContentStatus {
   /** Received and sent since the peer started. */
   readonly downloaded: number;
   readonly uploaded: number;
+  /** The same in all runs together, and the time in the state `seeding`. Missing until its files are open. */
+  readonly totals?:
+    | { readonly downloaded: number; readonly uploaded: number; readonly seedingSeconds: number }
+    | undefined;
+  /** Its own limits, or else those of the peer. Missing if it has none. */
+  readonly seedingLimits?: { readonly ratio: number; readonly seconds: number } | undefined;
+  /** True if it is complete, and paused because it has reached one of these. */
+  readonly hasFinishedSeeding?: boolean | undefined;
   /** The parts of `downloaded` and `uploaded` that compression has kept off the network. Missing if none. */
   readonly downloadSaved?: number | undefined;
   readonly uploadSaved?: number | undefined;
@@ -206,7 +219,17 @@ export interface ContentStatus {
   readonly feed?: { readonly id: string; readonly isRetired: boolean } | undefined;
 }
 
+/** A complete download stops seeding at the first limit that it reaches. Its files stay. 0 means no limit. */
+export interface SeedingLimits {
+  /** Bytes uploaded per byte of the content. */
+  readonly ratio?: number | undefined;
+  /** Time spent seeding. */
+  readonly seconds?: number | undefined;
+}
+
 export interface FeedOptions {
+  /** For each torrent that the feed adds from now on. Default: those of the peer. */
+  readonly seedingLimits?: SeedingLimits | undefined;
   /** Default: the download folder of the peer. */
   readonly folder?: string | undefined;
   /**
@@ -645,6 +668,8 @@ export interface GetOptions {
   readonly sequential?: boolean | undefined;
   /** Replaces the user's files that have the same names. Otherwise they pause the download. */
   readonly overwrite?: boolean | undefined;
+  /** Default: those that it has, or else those of the peer. They do not work with `follow`, or for the URL of a file. */
+  readonly seedingLimits?: SeedingLimits | undefined;
   /** Adds the content without starting the download. */
   readonly paused?: boolean | undefined;
   /**

@@ -40,3 +40,7 @@ export function unknownFeed(id: string): PeerError {
 export function timedOut(subject: string, timeoutMs: number, reason: string): PeerError {
   return new PeerError('TIMED_OUT', `${subject} made no progress for ${timeoutMs / 1_000} s: ${reason}`);
 }
+
+export function noLimits(what: string): PeerError {
+  return new PeerError('BAD_REQUEST', `${what} cannot have seeding limits; leave them out`);
+}

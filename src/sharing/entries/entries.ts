@@ -170,6 +170,11 @@ export class Entries implements ContentOwner {
     else this.leave(sha1);
   }
 
+  drives(sha1: string): boolean {
+    const saved = this.#bySha1.get(sha1)?.entry.saved;
+    return (saved?.source ?? saved?.url) !== undefined;
+  }
+
   contentJobs(): Map<string, ContentJob> {
     return new Map(this.all.flatMap(({ saved }) => Object.entries(saved?.contents ?? {})));
   }

@@ -134,6 +134,10 @@ export class VersionedPath {
     const { manager } = this.#parts;
     const record = await this.requireDisks();
     if (record?.isShared || manager.contents.sharedFrom(this.path).length > 0) throw sharedError(this.path);
+    const downloads = this.#entry.contents.filter(({ sha1, savedAs }) => savedAs !== undefined && sha1 !== this.next);
+    if (downloads.length > 1 && (await manager.storage.contentsAt(this.place)).length > 1) {
+      throw new UpdateError('IN_USE', `several torrents seed ${this.path}; remove all but one before you update it`);
+    }
     const begun = record ? undefined : this.#entry.saved?.update;
     await this.#parts.updates.requireUpdatable(this.place, isAtomic, begun?.mounts ?? []);
     return record;

@@ -70,7 +70,7 @@ export class FeedRun {
     if (!this.#unfinished.has(sha1)) return;
     const { contents, placement } = this.#parts;
     const content = contents.get(sha1);
-    const isOver = !content || content.state === 'seeding';
+    const isOver = !content || content.state === 'seeding' || content.hasFinishedSeeding;
     if (isOver) this.#unfinished.delete(sha1);
     if (!isOver && content.state !== 'paused' && !content.stall) this.#active.add(sha1);
     else if (this.#active.delete(sha1)) this.#wakeup.notify(true);

@@ -3,6 +3,7 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
 import type { NetworkIds } from '../../peer/discovery/network/audience.ts';
 import { closeQuietly, openSqliteFile, type SqliteFormat, storageError } from '../../runtime/files/sqlite-file.ts';
+import type { SeedingLimits } from '../base/peer-control.ts';
 import type { Position, Source } from './sources/reading.ts';
 
 const FORMAT: SqliteFormat = {
@@ -45,6 +46,7 @@ export interface FeedRecord extends Source {
   readonly id: string;
   readonly folder: string;
   readonly removesRetired: boolean;
+  readonly seedingLimits?: SeedingLimits | undefined;
   readonly isPaused: boolean;
   /** Those in which the user has added or resumed it. Its torrents are offered to neighbours only there. */
   readonly networks: NetworkIds;

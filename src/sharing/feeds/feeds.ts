@@ -21,6 +21,7 @@ export interface FeedRequest extends Source {
   /** Absolute. */
   readonly folder: string;
   readonly removesRetired: boolean;
+  readonly seedingLimits?: FeedRecord['seedingLimits'];
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -69,6 +70,8 @@ export class Feeds {
       await this.#change(id, () => {
         const latest = known();
         const record = { ...request, id, isPaused: false, networks: this.#withHere(latest) };
+        // With a new passkey, all torrent files are fetched again.
+        if (!isSame) new ItemTable(store, id).forgetDone();
         // The running feed may have moved on meanwhile.
         if (isSame && latest) store.save({ ...record, position: latest.position });
         else saveReading(store, { ...record, position: reading.position }, reading);

@@ -92,6 +92,10 @@ export class ItemTable {
     this.#store.run(sql, problem, dueMs, number);
   }
 
+  forgetDone(): void {
+    this.#store.run(`DELETE FROM ITEM WHERE feed = ? AND state = 'done'`, this.#feed);
+  }
+
   retryAll(): void {
     this.#store.run(`UPDATE ITEM SET attempts = 0, dueMs = 0 WHERE feed = ? AND state = 'failed'`, this.#feed);
   }

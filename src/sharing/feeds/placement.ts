@@ -26,6 +26,9 @@ export class Placement {
     this.#parts = parts;
   }
 
+  /** See `AddOptions.mayJoin`. */
+  readonly mayJoin = (other: string): boolean => !this.#parts.entries.drives(other);
+
   /** Lets releases of one name take turns, so that the one whose data is there gets the name. */
   inTurn<Result>(name: string, work: () => Promise<Result>): Promise<Result> {
     return this.#names.run(foldCase(name), work);
@@ -37,7 +40,11 @@ export class Placement {
     if (!metainfo) return folder;
     const savedAs = visibleName(name!);
     const wasMoved = await statsOf(join(subfoldersOf(folder, sha1)[0], savedAs));
-    return wasMoved || this.#hasContent(folder, savedAs) ? await this.#subfolder(folder, sha1) : folder;
+    if (wasMoved) return await this.#subfolder(folder, sha1);
+    if (!this.#hasContent(folder, savedAs)) return folder;
+    const { manager, scope } = this.#parts;
+    const hasSameFiles = await manager.canCrossSeed(metainfo, { folder, savedAs }, this.mayJoin, scope);
+    return hasSameFiles ? folder : await this.#subfolder(folder, sha1);
   }
 
   /** Returns whether the store has refused to overwrite something in the feed's folder. */

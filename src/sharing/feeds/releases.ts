@@ -47,8 +47,9 @@ export class Releases {
   /** Resolves when the files that are there have been checked. @throws as `fetch`; {@link StoreError} */
   async add(job: Job): Promise<void> {
     const { sha1: listed } = job.item;
-    if (listed !== null && (await this.#changes.run(listed, async () => this.#isSettled(job, listed)))) return;
-    const wanted = (listed !== null && (await this.#stored(listed))?.wanted) || (await job.fetch());
+    const isSettled = listed !== null && (await this.#changes.run(listed, async () => this.#isSettled(job, listed)));
+    if (isSettled && !this.#maySetSources(job, listed)) return;
+    const wanted = (listed !== null && !isSettled && (await this.#stored(listed))?.wanted) || (await job.fetch());
     const sha1 = formatInfoHash(wanted.infoHash);
     const start = () => this.#changes.run(sha1, () => this.#start(job, wanted, sha1));
     await this.#placement.inTurn(wanted.name ?? sha1, start);
@@ -85,10 +86,19 @@ export class Releases {
     return true;
   }
 
+  /** A site must not change the trackers of a torrent that the user has from elsewhere. */
+  #maySetSources({ record }: Job, sha1: string): boolean {
+    if (!this.#parts.contents.get(sha1)) return false;
+    return record.position.kind === 'folder' || this.#torrents.get(sha1, record.id)?.isOwn === true;
+  }
+
   async #start(job: Job, wanted: WantedContent, sha1: string): Promise<void> {
     const { record, signal } = job;
     signal.throwIfAborted();
-    if (this.#isSettled(job, sha1)) return;
+    if (this.#isSettled(job, sha1)) {
+      if (this.#maySetSources(job, sha1)) await this.#parts.contents.addSources(sha1, wanted);
+      return;
+    }
     const earlier = await this.#stored(sha1);
     const folder = earlier?.folder ?? (await this.#placement.folderFor(wanted, sha1, record.folder));
     await this.#parts.exclusively({ folder, sha1 }, async () => {
@@ -159,9 +169,11 @@ export class Releases {
     return record.removesRetired && isOwn && !isListed && !this.#parts.isInUse(sha1);
   }
 
-  async #open({ networks }: FeedRecord, wanted: WantedContent, folder: string, start: StartMode): Promise<void> {
+  async #open(record: FeedRecord, wanted: WantedContent, folder: string, start: StartMode): Promise<void> {
     const choices = { onEdit: FILE_POLICIES.peer.onEdit };
-    await this.#parts.contents.download({ ...wanted, networks }, { folder, choices, start });
+    const { networks, seedingLimits } = record;
+    const { mayJoin } = this.#placement;
+    await this.#parts.contents.download({ ...wanted, networks }, { folder, choices, start, seedingLimits, mayJoin });
   }
 
   /** Returns what `peer.db` has of a content. */

@@ -21,13 +21,15 @@ import type {
   PeerEvent,
   RemoveOptions,
   ResumeOptions,
+  SeedingLimits,
   SendOptions,
   SentContent,
   SharedContent,
   ShareOptions,
   Stall,
 } from '../base/peer-control.ts';
-import { closedError, PeerError, unknownContent } from '../base/peer-error.ts';
+import { closedError, noLimits, PeerError, unknownContent } from '../base/peer-error.ts';
+import { checkedLimits } from '../base/seeding-limits.ts';
 import { Classroom } from '../classroom/classroom.ts';
 import { type Confirming, Deliveries, type HandOutChoices } from '../send/deliveries/deliveries.ts';
 import { modeFrom } from '../send/deliveries/delivery-request.ts';
@@ -44,7 +46,7 @@ import type { Peer, PeerNotice } from './peer.ts';
 import type { Leaving, RemovalPlan } from './removal.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
-import { contentHandle, sharedContent } from './status/completion.ts';
+import { contentHandle, selectsFiles, sharedContent } from './status/completion.ts';
 import { ContentEvents } from './status/content-events.ts';
 import { rowsOf, rowsToRemove } from './status/entry-rows.ts';
 import { StatusList, type StatusWatch } from './status/status-list.ts';
@@ -145,7 +147,9 @@ export class LocalPeer implements PeerControl {
   async get(what: string | TorrentBytes, options: LocalGetOptions = {}): Promise<ContentHandle> {
     const { files, update, atomic, publisher, previous } = options;
     const isUrl = typeof what === 'string' && isWebUrl(what) && !previous;
-    const needsTorrent = Boolean(files || update || atomic || publisher || options.follow);
+    const needsTorrent = Boolean(
+      files || update || atomic || publisher || options.follow || checkedLimits(options.seedingLimits),
+    );
     if (options.sha256 !== undefined && (!isUrl || needsTorrent)) {
       throw new PeerError(
         'BAD_REQUEST',
@@ -174,6 +178,7 @@ export class LocalPeer implements PeerControl {
       ...options,
       what,
       fetchTorrent,
+      seedingLimits: checkedLimits(options.seedingLimits),
       downloads: this.#options.downloads,
       signal: this.#signal(options.signal),
     };
@@ -193,7 +198,14 @@ export class LocalPeer implements PeerControl {
     const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener, isFollowed ? undefined : sha1);
     return contentHandle(
       this,
-      { ...started, files: previous ? undefined : files, follow, isFollowed, stallAfter: this.stallAfter },
+      {
+        ...started,
+        files: previous ? undefined : files,
+        hasSelection: selectsFiles(what),
+        follow,
+        isFollowed,
+        stallAfter: this.stallAfter,
+      },
       this.#scope,
     );
   }
@@ -222,6 +234,16 @@ export class LocalPeer implements PeerControl {
       return state === 'paused' && reason === null && !following && !this.#peer.contents.get(sha1)?.isBeingReplaced;
     };
     await Promise.all([this.#resume(first, options), ...others.filter(isPaused).map((sha1) => this.#resume(sha1, {}))]);
+  }
+
+  async setSeedingLimits(id: string, limits: SeedingLimits): Promise<void> {
+    const checked = checkedLimits(limits) ?? {};
+    for (const sha1 of this.sha1sOf(id)) {
+      if (this.#webStatus(sha1) || this.#known(sha1) || this.#existing(sha1).isDriven) {
+        throw noLimits('a watched or followed item, or a file from a URL,');
+      }
+      await this.#peer.contents.setSeedingLimits(sha1, checked);
+    }
   }
 
   async files(sha1: string): Promise<FileStatus[]> {
@@ -269,6 +291,7 @@ export class LocalPeer implements PeerControl {
       const { requirePlan } = await import('./removal.ts');
       await requirePlan(await this.#leaving(id), planId);
     }
+    if (deleteFiles) this.#requireUnused(id);
     const { entries, twins } = this.#peer.paths;
     const entry = entries.get(id);
     if (!entry) {
@@ -467,7 +490,17 @@ export class LocalPeer implements PeerControl {
       const message = `${pathOf(await this.status(sha1))} cannot move while it gets new versions; remove it, and add it again`;
       throw new PeerError('BAD_REQUEST', message);
     }
+    const content = this.#peer.contents.get(sha1);
+    if (content?.hasFinishedSeeding) {
+      const lifted = Object.fromEntries(content.seeding.reached.map((limit) => [limit, 0]));
+      await this.#peer.contents.setSeedingLimits(sha1, lifted);
+    }
     await this.#peer.paths.resume(sha1, options);
+  }
+
+  #requireUnused(id: string): void {
+    const statuses = this.sha1sOf(id).flatMap((sha1) => this.#statuses.get(sha1) ?? []);
+    for (const status of statuses) if (!status.isShared) this.#memory?.requireUnused(status);
   }
 
   /** Returns the rows that `remove` removes. */

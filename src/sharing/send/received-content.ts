@@ -22,7 +22,8 @@ export function progressOf(content: PeerContent, mode: DeliveryMode = 'plain'): 
   if (content.isPreview && reason === undefined) return { ...NOTHING, state: 'asked' };
   const bytesPerSecond = Math.round(download?.connections.downMeter.bytesPerSecond(download.now()) ?? 0);
   const isServed = mode === 'keep-edits' && download?.unwanted.count === 0;
-  if (content.state === 'seeding' && !download?.have.isFull && !isServed) {
+  const isComplete = content.state === 'seeding' || content.hasFinishedSeeding;
+  if (isComplete && !download?.have.isFull && !isServed) {
     const reason = download?.userModified.length
       ? 'its user has moved or edited files'
       : 'its user chose only some of the files';
@@ -33,8 +34,7 @@ export function progressOf(content: PeerContent, mode: DeliveryMode = 'plain'): 
     return { state: 'paused', bytesDone, bytesPerSecond, reason };
   }
   // The average speed falls for some seconds more, which nobody needs to know.
-  if (content.state === 'seeding')
-    return { state: 'done', bytesDone: content.size ?? bytesDone, bytesPerSecond: 0, reason };
+  if (isComplete) return { state: 'done', bytesDone: content.size ?? bytesDone, bytesPerSecond: 0, reason };
   if (content.state === 'paused') return { state: 'paused', bytesDone, bytesPerSecond, reason };
   return { state: 'downloading', bytesDone, bytesPerSecond, ...stallOf(content) };
 }

@@ -27,6 +27,7 @@ import type {
   PeerEvent,
   RemoveOptions,
   ResumeOptions,
+  SeedingLimits,
   SendOptions,
   SentContent,
   SharedContent,
@@ -38,7 +39,7 @@ import type { NameRequest } from '../../../sharing/items/get/awaited-names.ts';
 import { isDigestPath } from '../../../sharing/items/get/digest-text.ts';
 import { isTorrentPath, isWebUrl } from '../../../sharing/items/get/torrent-path.ts';
 import type { LocalGetOptions } from '../../../sharing/items/local-peer.ts';
-import { contentHandle, sharedContent } from '../../../sharing/items/status/completion.ts';
+import { contentHandle, selectsFiles, sharedContent } from '../../../sharing/items/status/completion.ts';
 import { ContentEvents } from '../../../sharing/items/status/content-events.ts';
 import { delivery } from '../../../sharing/send/deliveries/delivery-wait.ts';
 import { needsKeyError } from '../../../sharing/send/deliveries/needs-key.ts';
@@ -189,6 +190,7 @@ export class ConnectedPeer implements PeerControl {
       sha256: sha256 !== undefined && isDigestPath(sha256) ? resolve(sha256) : sha256,
       headers: options.headers,
       share: options.share,
+      seedingLimits: options.seedingLimits,
       proxies: isWebUrl(text) ? proxyVariablesOf(process.env) : undefined,
     };
     const path = options.isStrict ? '/contents?strict=true' : '/contents';
@@ -199,13 +201,19 @@ export class ConnectedPeer implements PeerControl {
     } = await this.#json('POST', path, AddedContentSchema, {
       body,
       signal,
-      isSlow: Boolean(update || previous || options.follow || options.atomic || isWebUrl(text)),
+      // The files of another torrent may be hashed first.
+      isSlow: Boolean(update || previous || options.follow || options.atomic || isWebUrl(text) || isTorrentPath(text)),
     });
     const isFollowed = options.follow;
     const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);
     const publisher = previous || isFollowed ? undefined : options.publisher;
     const stallAfter = this.#stallAfter;
-    return contentHandle(this, { id, sha1, warnings, files, publisher, follow, isFollowed, stallAfter }, this.#scope);
+    const chosen = { files, hasSelection: selectsFiles(text) };
+    return contentHandle(
+      this,
+      { id, sha1, warnings, ...chosen, publisher, follow, isFollowed, stallAfter },
+      this.#scope,
+    );
   }
 
   readonly #stallAfter: StallAfter = async (sha1, ms) => {
@@ -261,6 +269,10 @@ export class ConnectedPeer implements PeerControl {
   async choose(sha1: string, paths: readonly string[], isWanted: boolean): Promise<void> {
     if (paths.length === 0) await this.files(sha1);
     else await this.#bytes('POST', `${at(sha1)}/choose`, { body: { paths, isWanted } });
+  }
+
+  async setSeedingLimits(sha1: string, limits: SeedingLimits): Promise<void> {
+    await this.#bytes('PUT', `${at(sha1)}/seeding-limits`, { body: limits });
   }
 
   async torrent(sha1: string): Promise<Uint8Array> {
@@ -380,11 +392,13 @@ export class ConnectedPeer implements PeerControl {
     return (await this.#json('GET', `${at(sha1)}/followers`, FollowersSchema)).followers;
   }
 
-  async followFeed(source: string, { folder, removeRetired, signal }: FeedOptions = {}): Promise<FeedStatus> {
+  async followFeed(source: string, options: FeedOptions = {}): Promise<FeedStatus> {
+    const { folder, removeRetired, seedingLimits, signal } = options;
     const body = {
       source: absoluteSource(source),
       folder: folder === undefined ? undefined : resolve(folder),
       removeRetired,
+      seedingLimits,
       proxies: isWebUrl(source) ? proxyVariablesOf(process.env) : undefined,
     };
     return await this.#json('POST', '/feeds', FeedSchema, { body, signal, isSlow: true });

@@ -52,13 +52,13 @@ export function feedRoutes(peer: LocalPeer, { folders }: PeerService): FastifyPl
         response: { 201: FeedSchema, 400: ErrorSchema, 403: ErrorSchema, 422: ErrorSchema, 429: ErrorSchema },
       },
       handler: async (request, reply) => {
-        const { source: typed, folder: named, removeRetired, proxies } = request.body;
+        const { source: typed, folder: named, removeRetired, seedingLimits, proxies } = request.body;
         const folder = named === undefined ? undefined : await folders.toWrite(named, () => isOwnProgram(request));
         const source = isAnyUrl(typed) ? typed : await folders.toRead(typed, 'source');
         const isConfined = !(await isOwnUser(request));
         // The reading has its own limits.
         reply.raw.setTimeout(0);
-        const options = { folder, removeRetired, isConfined, proxies: isConfined ? undefined : proxies };
+        const options = { folder, removeRetired, seedingLimits, isConfined, proxies: isConfined ? undefined : proxies };
         return reply.status(201).send(await peer.followFeed(source, options).catch(refuse));
       },
     });

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { Sha1Schema } from '../../schemas.ts';
+import { ItemLimitsSchema } from '../content-schemas.ts';
 import { count, newFolder, ProxiesSchema, text } from '../field-schemas.ts';
 
 const time = z.number().nullable();
@@ -43,6 +44,7 @@ export const FollowFeedSchema = z
     removeRetired: z.boolean().optional().meta({
       description: 'Remove retired releases with their unchanged files. It needs the feed of a Swarmkeeper tracker',
     }),
+    seedingLimits: ItemLimitsSchema.optional(),
     proxies: ProxiesSchema,
   })
   .meta({ id: 'FollowFeed' });

@@ -1,5 +1,6 @@
 import { isWebUrl } from '../../../sharing/items/get/torrent-path.ts';
 import { printError } from '../../terminal/output.ts';
+import { limitsOf } from '../seeding-lines.ts';
 import type { GetOptions as TypedOptions } from './get-options.ts';
 import type { UrlOptions } from './url-options.ts';
 
@@ -10,7 +11,8 @@ export type GetOptions = Omit<TypedOptions, keyof UrlOptions> & UrlOptions;
 export function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, ...rest }: GetOptions) {
   const { update, previous, follow, atomic, publisher, sha256, headers, share, name: saveAs } = rest;
   const versions = { update, previous, follow, atomic, publisher };
-  return { folder, saveAs, peers, files, sequential, overwrite, ...versions, sha256, headers, share };
+  const seedingLimits = limitsOf(rest);
+  return { folder, saveAs, peers, files, sequential, overwrite, ...versions, sha256, headers, share, seedingLimits };
 }
 
 /**

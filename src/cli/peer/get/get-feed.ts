@@ -5,12 +5,13 @@ import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { pathOf } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus, FeedStatus } from '../../../sharing/base/peer-control.ts';
 import type { FeedNotice, LocalPeer } from '../../../sharing/items/local-peer.ts';
-import { hasFailed } from '../../../sharing/items/status/completion.ts';
+import { hasFailed, isComplete } from '../../../sharing/items/status/completion.ts';
 import { CommandError } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { peerSettings } from '../peer-settings.ts';
 import { keptLine } from '../running/feed-lines.ts';
+import { limitsOf, tellSeeded } from '../seeding-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { tellDone, tellPaused } from './get-lines.ts';
@@ -22,7 +23,7 @@ const PAUSE_REPORT_MS = 2_000;
 
 export async function getFeed(source: string, options: GetOptions, command: CommandUnknownOpts): Promise<void> {
   checkTargetFolder(options.output, [source]);
-  const choices = { folder: options.output, removeRetired: options.removeRetired };
+  const choices = { folder: options.output, removeRetired: options.removeRetired, seedingLimits: limitsOf(options) };
   if (options.background) {
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
     await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer, view) => {
@@ -65,7 +66,9 @@ class ReleaseReporter {
   start(): void {
     this.#peer.onFeedNotice((notice) => this.#tell(notice));
     this.#peer.on((event) => {
-      if (event.type === 'state') this.#update(event.content.sha1);
+      if (event.type !== 'state') return;
+      this.#update(event.content.sha1);
+      if (event.content.hasFinishedSeeding) tellSeeded(event.content, this.#view);
     });
   }
 
@@ -101,7 +104,7 @@ class ReleaseReporter {
     const content = this.#statusOf(sha1);
     if (startedMs === undefined || !content) return;
     if (hasFailed(content)) void this.#tellIfStillPaused(content);
-    if (content.state !== 'seeding') {
+    if (!isComplete(content)) {
       this.#view.show(this.#peer.content(sha1));
       return;
     }

@@ -12,8 +12,10 @@ import {
   awaitedId,
   hasBegun,
   hasFailed,
+  isComplete,
   isFromPublisher,
   isUnshared,
+  selectsFiles,
 } from '../../../sharing/items/status/completion.ts';
 import { arrivalOf, requireWhole } from '../../../sharing/items/status/incomplete-copy.ts';
 import { shownPath } from '../../terminal/output.ts';
@@ -50,7 +52,7 @@ export async function getInBackground(
     const onProgress = (status: ContentStatus) => view.stalls.update(status);
     const { content, shortfall } = await arrivalOf(download, { signal, onProgress, timeoutMs: options.timeout });
     // That peer also remembers what it did for earlier commands.
-    const earlier = before.find(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
+    const earlier = before.find((each) => each.sha1 === content.sha1 && isComplete(each));
     const unreported = earlier ? since(earlier, content) : content;
     tellMissing(unreported, view);
     tellKept(unreported, view);
@@ -81,11 +83,13 @@ export async function addInBackground(peer: ConnectedPeer, text: string, options
   }
   const { id, sha1, state, folder } = content;
   new UrlReporter(view).tell(content);
-  if (state === 'seeding') tellMissing(content, view);
+  const isWhole = isComplete(content);
+  if (isWhole) tellMissing(content, view);
   if (options.update || options.previous || options.atomic) tellKept(content, view);
-  if (state === 'seeding') await requireWhole(peer, { ...content, path: pathOf(content) }, options.files);
+  if (isWhole) await requireWhole(peer, { ...content, path: pathOf(content) }, options.files);
   const job = options.follow ? 'keep its newest version in' : 'download it to';
-  const outcome = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${job}`;
+  const complete = content.hasFinishedSeeding ? 'has reached its seeding limit, and is complete in' : 'is complete in';
+  const outcome = isWhole && !options.follow ? complete : `is added; your peer will try to ${job}`;
   const what = options.previous ? 'has its previous version again in' : outcome;
   view.say([`${content.savedAs ?? content.name ?? sha1} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
     event: 'added',
@@ -129,10 +133,13 @@ async function handOver(
   let content = await peer.status(id);
   const { size, bytesDone, bytesLeft } = content;
   const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
-  if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);
-  if (content.state === 'paused') await peer.resume(id, { overwrite: options.overwrite });
+  const wantsAll = !options.files && !selectsFiles(text) && !options.previous && !options.follow;
+  if (isPartlyWanted && wantsAll) await peer.choose(sha1, [''], true);
+  // A resume would lift its limits.
+  const isPaused = content.state === 'paused' && !content.hasFinishedSeeding;
+  if (isPaused) await peer.resume(id, { overwrite: options.overwrite });
   // The end of a pause does not ask for the files that the user has moved or edited, but this command does.
-  if (content.state === 'paused' && !hasFailed(content) && !content.following) await peer.resume(id);
+  if (isPaused && !hasFailed(content) && !content.following) await peer.resume(id);
   const isUnchecked =
     options.publisher !== undefined && !(await isFromPublisher(download, options.publisher, Scope.root()));
   content = await peer.status(id);
@@ -142,7 +149,7 @@ async function handOver(
       `no peer has ${content.name ?? sha1} yet, so its publisher is not checked; nothing is written before that`,
     );
   // A download is also over if --files matches nothing.
-  if (content.state === 'seeding') await arrivalOf(download, {});
+  if (isComplete(content)) await arrivalOf(download, {});
   return download;
 }
 

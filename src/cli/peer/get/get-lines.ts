@@ -75,8 +75,9 @@ export function tellDone(
 }
 
 /** Explains why the command does not exit after its downloads. */
-export function tellStillSharing({ follow }: GetOptions, view: TransferView): void {
+export function tellStillSharing({ follow, seedRatio, seedTime }: GetOptions, view: TransferView): void {
   if (follow) view.hint('Following new versions and sharing with others until Ctrl-C.');
+  else if (seedRatio || seedTime) view.hint('Sharing with others until the seeding limit or Ctrl-C.');
   else view.hint('Sharing with others until Ctrl-C. To exit when done, add --no-seed.');
 }
 

@@ -21,7 +21,7 @@ const NOT_FOR_FEEDS = [
   'seed',
 ];
 
-const NOT_FOR_LIMITS = ['seed', 'follow'];
+const NOT_FOR_LIMITS = ['seed', 'follow', 'previous', 'share', 'sha256'];
 const NOT_FOR_DRY_RUNS = ['background', 'feed', 'follow', 'update', 'previous', 'atomic', 'overwrite'];
 const OWN_LIMIT = "The files stay (default: the peer's setting)";
 

@@ -18,6 +18,7 @@ import { allOrReport, tellFailure } from '../all-or-report.ts';
 import type { FollowingView } from '../follow/following-view.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerSettings } from '../peer-settings.ts';
+import { tellSeeded } from '../seeding-lines.ts';
 import { itOrThem } from '../view/in-the-way-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
@@ -111,14 +112,33 @@ async function getAll(
   );
   if (options.seed && hasCompleted && isSeeding && !hasTimedOut) {
     if (!stop.signal.aborted) tellStillSharing(options, view);
-    await Promise.race([signalled, nothingIsShared(peer)]);
+    await Promise.race([signalled, nothingIsShared(peer), allSeeded(peer, view)]);
   } else {
+    for (const content of peer.contents) if (content.hasFinishedSeeding) tellSeeded(content, view);
     await serveWaiting(peer, view, stop.signal);
   }
   if (failure) throw failure;
   for (const content of peer.contents.filter(({ sha1, following }) => following?.sha1 === sha1)) {
     await requireWhole(peer, { ...content, path: pathOf(content) }, options.files);
   }
+}
+
+/** Reports each download that reaches a limit. Resolves when one has, and nothing is left to seed. */
+function allSeeded(peer: LocalPeer, view: TransferView): Promise<void> {
+  const told = new Set<string>();
+  return new Promise((resolve) => {
+    const check = () => {
+      const { contents } = peer;
+      for (const content of contents.filter(({ hasFinishedSeeding, sha1 }) => hasFinishedSeeding && !told.has(sha1))) {
+        told.add(content.sha1);
+        tellSeeded(content, view);
+      }
+      const isOver = ({ state, web }: ContentStatus) => state === 'paused' || web?.isShared === false;
+      if (told.size > 0 && contents.every(isOver)) resolve();
+    };
+    peer.on((event) => event.type === 'state' && event.content.state === 'paused' && check());
+    check();
+  });
 }
 
 /** @throws as `allOrReport` */

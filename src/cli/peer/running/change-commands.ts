@@ -14,11 +14,13 @@ import {
   pathOf,
   presentVersions,
 } from '../../../sharing/base/listed-entries.ts';
-import type { ContentStatus, PeerControl } from '../../../sharing/base/peer-control.ts';
+import type { ContentStatus, PeerControl, SeedingLimits } from '../../../sharing/base/peer-control.ts';
 import { endsTheWait, hasFailed, isGone } from '../../../sharing/items/status/completion.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
+import { limitsOf } from '../seeding-lines.ts';
+import { seedRatioOption, seedTimeOption } from '../seeding-options.ts';
 import { namesOf } from '../send/delivery-lines.ts';
 import { inTheWayLines } from '../view/in-the-way-lines.ts';
 import { chosenEntries } from './chosen-entries.ts';
@@ -29,6 +31,8 @@ import { stillPaused } from './still-paused.ts';
 import { runningPeerCommand, withRunningPeer } from './with-running-peer.ts';
 
 const CONTENT = 'Name or path of a file or folder, URL of a feed, or an info hash or ID from `swarmkeeper list`';
+
+const OWN_LIMIT = 'Without it, an item that has finished seeding loses the limit that it has reached';
 
 interface ChangeOptions extends WhichPeer {
   readonly json?: boolean | undefined;
@@ -63,9 +67,13 @@ export function resumeCommand() {
     .argument('[content...]', CONTENT)
     .option('--all', 'Resume everything')
     .addOption(new Option('--overwrite', 'Replace existing files of yours that have the same names').conflicts('all'))
-    .addHelpText('after', '\nExample:\n  swarmkeeper resume big.iso')
+    .addOption(seedRatioOption(OWN_LIMIT).conflicts('all'))
+    .addOption(seedTimeOption(OWN_LIMIT).conflicts('all'))
+    .addHelpText('after', '\nExample:\n  swarmkeeper resume big.iso\n  swarmkeeper resume big.iso --seed-ratio 3')
     .action((texts, options, command) =>
       changeEach(texts, options, command, async (peer, { id, contents: [, ...others] }) => {
+        const limits = limitsOf(options);
+        if (limits) await setLimits(peer, id, limits);
         const { state } = await resume(peer, id, options.overwrite);
         // The ID retries only the first content after a problem.
         for (const { sha1 } of others.filter(hasFailed)) await resume(peer, sha1, options.overwrite);
@@ -95,7 +103,7 @@ export function removeCommand() {
         const hasPart = !deleteFiles && content.bytesDone > 0 && content.bytesLeft !== 0;
         const filesRemain = content.savedAs !== null && (hasPart || existsSync(pathOf(content)));
         const kept = deleteFiles
-          ? 'files that the peer did not download, or that were changed, stay'
+          ? 'files that the peer did not download, that were changed, or that another torrent seeds, stay'
           : 'its files stay';
         const text = filesRemain ? `removed; ${kept}` : 'removed';
         const deliveries = contents.flatMap(({ delivery }) => delivery ?? []);
@@ -107,6 +115,14 @@ export function removeCommand() {
         return { event: 'removed', text: text + remark + others, filesRemain, ...(missing.length > 0 && { missing }) };
       }),
     );
+}
+
+/** @throws {CommandError} PAUSED if it has reached a limit even so */
+async function setLimits(peer: PeerControl, id: string, limits: SeedingLimits): Promise<void> {
+  await peer.setSeedingLimits(id, limits);
+  const { name, sha1, hasFinishedSeeding } = await peer.status(id);
+  if (!hasFinishedSeeding) return;
+  throw new CommandError('PAUSED', `${name ?? sha1} has reached its seeding limits; give higher ones, or 0 for none`);
 }
 
 /** @throws {CommandError} PAUSED if a problem keeps it paused */
@@ -146,12 +162,11 @@ async function changeEach(
       );
     }
     const others = texts.filter((text) => awaitedAs(text).length === 0 && !feedAs.get(text));
-    // `resume --all` does not ask for the files that the user has moved away or edited.
+    // `resume --all` lifts no seeding limit, and does not ask for the files that the user has moved away or edited.
+    const isModified = (each: ContentStatus) =>
+      each.taken && !isAway(each) && (isGone(each) || (each.following?.state ?? each.state) !== 'paused');
     const isLeft = (each: ContentStatus) =>
-      command.name() === 'resume' &&
-      each.taken &&
-      !isAway(each) &&
-      (isGone(each) || (each.following?.state ?? each.state) !== 'paused');
+      command.name() === 'resume' && (each.hasFinishedSeeding || isModified(each));
     const chosen = finished
       ? (await finishedContents(peer, contents)).map(onlyContent)
       : all

@@ -14,6 +14,7 @@ import { type Column, formatBytes, tableLines, tableRoom, unlessEmpty } from '..
 import { canBeCopied } from '../../terminal/text-width.ts';
 import { handInLines } from '../classroom/hand-in-lines.ts';
 import { busyLines, followingLines, followingState } from '../follow/listed-following.ts';
+import { shownRatio, shownSeedingTime } from '../seeding-lines.ts';
 import { deliveryCount, deliveryLines, deliveryState } from '../send/delivery-lines.ts';
 import { shortSha1 } from '../short-sha1.ts';
 import { keptReport } from '../view/kept-lines.ts';
@@ -161,6 +162,7 @@ function rowsOf(all: readonly Listed[]): Row[] {
 /** @param isPublic whether any process offers its path to everybody */
 function stateOf(content: ContentStatus, isPublic: boolean): string {
   if (isAway(content)) return 'waiting';
+  if (content.hasFinishedSeeding) return 'finished';
   if (content.feed?.isRetired && content.state !== 'paused') return 'retired';
   const word = stateWord({ state: content.state, isPrivate: content.isPrivate && !isPublic && !content.publicIn });
   const shortfall = content.state === 'seeding' && isIncomplete(content) ? 'incomplete' : undefined;
@@ -187,6 +189,7 @@ function columnsFor(all: readonly Row[]): Column<Row>[] {
     { title: 'DONE', align: 'right', cell: ofEach((content) => deliveryCount(content) ?? percentDone(content)) },
     { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size), isSpare: true },
     ...unlessEmpty(SPEEDS, all),
+    ...(all.some(({ totals, seedingLimits }) => totals?.uploaded || seedingLimits) ? TOTALS : []),
     { title: 'PEERS', align: 'right', cell: ({ peers }) => String(peers), isSpare: true },
     { title: 'SHA1', align: 'left', cell: ofEach(({ sha1 }) => shortSha1(sha1)), isSpare: hasPlainNames },
     ...(all.some(({ command }) => command) ? [COMMAND] : []),
@@ -203,6 +206,11 @@ const VERSION: Column<ContentStatus> = {
 const SPEEDS: readonly Column<ContentStatus>[] = [
   { title: 'DOWN', align: 'right', cell: ({ state, downSpeed }) => speed(state === 'downloading' ? downSpeed : 0) },
   { title: 'UP', align: 'right', cell: ({ upSpeed }) => speed(upSpeed), isSpare: true },
+];
+
+const TOTALS: readonly Column<Row>[] = [
+  { title: 'RATIO', align: 'right', cell: ofEach(shownRatio), isSpare: true },
+  { title: 'SEEDED', align: 'right', cell: ofEach(shownSeedingTime), isSpare: true },
 ];
 
 const COMMAND: Column<Listed> = {

@@ -8,6 +8,7 @@ export function stillPaused(content: ContentStatus): CommandError {
   const problem = `${name ?? sha1} is paused: ${reason}`;
   // Overwriting would undo the user's own changes.
   if (isShared && reasonCode === 'FILE_EXISTS') return new CommandError('PAUSED', problem);
+  if (reasonCode === 'UNMOUNTED') return new CommandError('PAUSED', `${problem}, and it resumes by itself`);
   if (reasonCode === 'PRIVATE_FILES') return new CommandError('PAUSED', problem);
   if (isShared && reasonCode === 'CHANGED')
     return new CommandError('PAUSED', `${problem} and resume it, or share or send the new version`);

@@ -31,7 +31,8 @@ export type FileTable = (typeof FILE_TABLES)[number];
  *   wants all. `renamed` is `RenamedPaths` as a JSON list of pairs; NULL until the first opening after a migration.
  *   `lacks` is a JSON list of `NotCopiedGroup`; NULL if the copy lacks nothing. `version` is
  *   `ContentVersion.stored`; NULL if the content has no version. `mounts` is a JSON list of the mount points that a
- *   download depends on; NULL if they are not known.
+ *   content depends on; NULL if they are not known. `uploaded`, `downloaded`, `seeding_ms`, `seed_ratio` and
+ *   `seed_seconds` are its `SeedingRecord`.
  * - TORRENT: the torrent file of each content. In CONTENT, each change of another column would write it again.
  * - BASE: a torrent or manifest that several versions of a path share. If `CONTENT.torrent_base` or
  *   `CONTENT.manifest_base` names one, TORRENT or MANIFEST has only a patch for it (`PatchedBlobs`).

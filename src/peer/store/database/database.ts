@@ -7,6 +7,7 @@ import type { FileRun } from '../../../bittorrent/files/file-runs.ts';
 import { type Clock, SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { closeQuietly, openSqliteFile } from '../../../runtime/files/sqlite-file.ts';
 import { withBytes } from '../../../runtime/free-buffer.ts';
+import type { SeedingRecord } from '../../base/seeding.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { FollowedLinks } from '../../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../../disk/tree/not-copied.ts';
@@ -102,12 +103,17 @@ interface ContentRow {
   readonly slots: string | null;
   readonly torrent_base: string | null;
   readonly manifest_base: string | null;
+  readonly uploaded: number | null;
+  readonly downloaded: number | null;
+  readonly seeding_ms: number | null;
+  readonly seed_ratio: number | null;
+  readonly seed_seconds: number | null;
 }
 
 type BaseColumn = 'torrent_base' | 'manifest_base';
 
 const CONTENT_ROW = `SELECT folder, clean, added, unwanted, renamed, version, lacks, mounts, name, shared, follows, hash,
-    owner, slots, torrent_base, manifest_base
+    owner, slots, torrent_base, manifest_base, uploaded, downloaded, seeding_ms, seed_ratio, seed_seconds
   FROM (SELECT ? AS sha1) LEFT JOIN CONTENT USING (sha1) LEFT JOIN SAVED USING (sha1) LEFT JOIN MANIFEST USING (sha1)`;
 
 /** The changes of one transaction to one content. Pieces are given by their offsets. */
@@ -251,6 +257,14 @@ export class PeerDatabase {
     return staying.map((row) => relative(folder, join(row.folder, row.name)).split(sep));
   }
 
+  /** Returns the downloads that have this name in any folder, or lie above or below its path. */
+  downloadsNear(folder: string, name: string): { sha1: string; folder: string; name: string }[] {
+    const sql = `SELECT sha1, folder, name FROM SAVED JOIN CONTENT USING (sha1) WHERE NOT shared & ${SHARED_BITS.source}
+      AND (name = ? OR instr(folder || ?, ?) = 1 OR instr(?, folder || ? || name || ?) = 1)`;
+    const path = join(folder, name, sep);
+    return this.#sql.all(sql, name, sep, path, path, sep, sep);
+  }
+
   /** Returns the contents saved in a folder, with their names. */
   savedIn(folder: string): { readonly sha1: string; readonly name: string }[] {
     return this.#sql.all('SELECT sha1, name FROM CONTENT JOIN SAVED USING (sha1) WHERE folder = ?', folder);
@@ -353,6 +367,34 @@ export class PeerDatabase {
     this.#sql.run('UPDATE CONTENT SET mounts = ? WHERE sha1 = ?', JSON.stringify(mounts), sha1);
   }
 
+  seeding(sha1: string): SeedingRecord {
+    const row = this.#row(sha1);
+    return {
+      uploaded: row.uploaded ?? 0,
+      downloaded: row.downloaded ?? 0,
+      seedingMs: row.seeding_ms ?? 0,
+      ratio: row.seed_ratio ?? undefined,
+      seconds: row.seed_seconds ?? undefined,
+    };
+  }
+
+  /** Skips unknown contents. Totals never fall, because another command may be seeding the same download. */
+  saveSeeding(records: ReadonlyMap<string, SeedingRecord>): void {
+    const sql = `UPDATE CONTENT SET uploaded = max(uploaded, ?), downloaded = max(downloaded, ?),
+      seeding_ms = max(seeding_ms, ?), seed_ratio = ifnull(?, seed_ratio), seed_seconds = ifnull(?, seed_seconds)
+      WHERE sha1 = ?`;
+    this.#sql.transaction(() => {
+      for (const [sha1, { uploaded, downloaded, seedingMs, ratio = null, seconds = null }] of records) {
+        this.#sql.run(sql, uploaded, downloaded, seedingMs, ratio, seconds, sha1);
+      }
+    });
+  }
+
+  /** Replaces the torrent file of a content by one with the same info hash. Does nothing for an unknown content. */
+  replaceTorrent(sha1: string, metainfo: Uint8Array): void {
+    if (this.hasContent(sha1)) this.#sql.transaction(() => this.#saveTorrent(sha1, metainfo));
+  }
+
   saveUnwanted(sha1: string, unwanted: Uint8Array): void {
     this.#sql.run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1);
   }
@@ -379,11 +421,7 @@ export class PeerDatabase {
       const add = `INSERT INTO CONTENT (sha1, folder, clean, added, version, owner) VALUES (?, ?, 0, ?, ?, ${NEW_KEY})
         ON CONFLICT (sha1) DO UPDATE SET folder = excluded.folder`;
       this.#sql.run(add, sha1, folder, this.#clock.unixMs(), version ?? null);
-      if (!hasTorrent) {
-        const { bytes, base } = this.#pack(metainfo, replaces, 'torrent_base');
-        this.#sql.run('INSERT OR REPLACE INTO TORRENT VALUES (?, ?)', sha1, bytes);
-        this.#useBase(sha1, 'torrent_base', base);
-      }
+      if (!hasTorrent) this.#saveTorrent(sha1, metainfo, replaces);
       if (paths) this.#sql.run('UPDATE CONTENT SET renamed = ? WHERE sha1 = ?', paths, sha1);
       if (!saved) return;
       // Files that this peer created under the former name do not exist under the new one.
@@ -545,6 +583,12 @@ export class PeerDatabase {
   /** May be called more than once. */
   close(): void {
     if (this.#db.isOpen) closeQuietly(this.#db);
+  }
+
+  #saveTorrent(sha1: string, metainfo: Uint8Array, replaces?: string): void {
+    const { bytes, base } = this.#pack(metainfo, replaces, 'torrent_base');
+    this.#sql.run('INSERT OR REPLACE INTO TORRENT VALUES (?, ?)', sha1, bytes);
+    this.#useBase(sha1, 'torrent_base', base);
   }
 
   /** @param similar the sha1 of a content with almost the same bytes, if there is one */

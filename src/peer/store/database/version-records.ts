@@ -107,7 +107,7 @@ export function recordAt(database: PeerDatabase, { folder, savedAs }: Place): Pl
       ...last,
       follows: database.saved(last.sha1)!.follows,
       hasOriginals,
-      away: awayDisk(database.mounts(last.sha1, folder) ?? [], folder, files),
+      away: last.isShared ? undefined : awayDisk(database.mounts(last.sha1, folder) ?? [], folder, files),
     }
   );
 }

@@ -2,6 +2,7 @@ import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
+import type { SeedingRecord } from '../../base/seeding.ts';
 import type { SentBytes } from '../../base/zeros.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { FileCopies } from '../../disk/file-layer.ts';
@@ -38,6 +39,10 @@ export interface WritingCalls extends EntryCalls {
   open(wanted: ContentToOpen, info: PassedInfo): OpenedContent;
   version(sha1: string): Uint8Array | undefined;
   saveVersion(sha1: string, stored: Uint8Array | undefined): void;
+  seeding(sha1: string): SeedingRecord;
+  saveSeeding(records: ReadonlyMap<string, SeedingRecord>, isDurable: boolean): void;
+  replaceTorrent(sha1: string, metainfo: Uint8Array): void;
+  contentsAt(place: Place): string[];
   /** See `surveyWanted`. */
   survey(sha1: string): FileSurvey;
   keepAsOriginals(sha1: string): void;
@@ -94,6 +99,7 @@ export interface WritingCalls extends EntryCalls {
 /** The contents of a place that are removed together, with their files. */
 export interface Removal {
   readonly place: Place;
+  /** In the order of their removal. */
   readonly sha1s: readonly string[];
   /** The content that a repair has closed. The plan opens it, so the other calls for this sha1 wait (`inOrderOfContent`). */
   readonly sha1?: string | undefined;
@@ -207,6 +213,8 @@ export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
   readonly saveAs?: string | undefined;
   /** Always with `share`. With `get`, its files are a finished download under the name `saveAs`. */
   readonly hashed?: HashedFiles | undefined;
+  /** True if another content has the same files under the name `saveAs`, which it then shares. */
+  readonly isCrossSeed?: boolean | undefined;
   /** A trusted `ContentVersion.stored`. A new row has it from the start, or a crash could keep its publisher from updating it. */
   readonly version?: Uint8Array | undefined;
   readonly copies?: FileCopies | undefined;
@@ -285,6 +293,7 @@ export interface OpenedContent extends FoundPieces {
   readonly unwanted: Uint8Array;
   /** When it was added, Unix time in milliseconds; undefined if that is not recorded. */
   readonly added: number | undefined;
+  readonly seeding: SeedingRecord;
   /** Whether the user shares it from their own files. */
   readonly isShared: boolean;
   readonly manifestHash: string | undefined;
@@ -304,6 +313,8 @@ export interface OpenContent
   readonly isExternal?: boolean;
   /** Indexes of the files that the user does not want. */
   readonly unwanted: Bitfield;
+  /** Undefined if a higher layer keeps the content. */
+  readonly seeding?: SeedingRecord | undefined;
   /** Pieces that are present and verified, and pieces to hash. */
   readonly have: Bitfield;
   readonly unverified: Bitfield;

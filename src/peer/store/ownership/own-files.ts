@@ -22,6 +22,7 @@ import { WAS_EDITED } from './in-the-way.ts';
 import { MadeRecords } from './made-records.ts';
 import { originalsOf } from './originals.ts';
 import { type FolderOwner, folderRecord, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';
+import { seededByOthers } from './seeded-files.ts';
 
 export const NOT_OURS = 'already exists and is not part of this download';
 const OTHER_DATA = 'already exists and has other data than this download';
@@ -168,8 +169,12 @@ export class OwnFiles {
   deletable(isEdited: (index: number) => boolean, leaving: readonly string[]): number[] {
     const isOriginal = originalsOf(this.#database, this.#sha1, leaving);
     const isCreated = (index: number) => unlessFileError(() => this.isCreated(index, isEdited));
-    const isKept = (index: number) =>
-      !this.#names.isPart(index) && isOriginal(this.#path(index), this.identityOf(index) ?? '');
+    const isSeeded = seededByOthers(this.#database, this.#sha1, leaving);
+    const isKept = (index: number) => {
+      if (this.#names.isPart(index)) return false;
+      const path = this.#path(index);
+      return isOriginal(path, this.identityOf(index) ?? '') || isSeeded?.(path, this.#info.files.lengthOf(index));
+    };
     return this.#info.files.where((index) => isCreated(index) && !isKept(index));
   }
 

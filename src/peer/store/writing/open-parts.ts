@@ -78,6 +78,7 @@ function locateShare(opener: Opener, wanted: ContentToOpen, info: ContentInfo): 
       replaces: replaced?.sha1,
     });
     database.saveSharedAs(sha1, areCopies ? 'copies' : 'originals', !info.sent);
+    database.saveMounts(sha1, mountsOf(folder, info.files));
   };
   if (hasOtherRows) database.together(save);
   else saveRow(database, former, save);
@@ -97,7 +98,7 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   const before = database.saved(sha1);
   // The folder of a shared content may be on a drive that is not mounted. A content without a row in SAVED may be shared.
   const isSource = !isAsked && (before?.isShared ?? database.hasContent(sha1));
-  let mounts = isSource || isAsked ? undefined : requireMounted(database, wanted, torrent);
+  const recorded = isAsked ? undefined : requireMounted(database, wanted, torrent);
   // A share has no disks to guard, and the closure would keep the variables of this function in memory.
   const beforeCreating = isSource && before ? ignoreDisks : () => requireDisks();
   const plain = diskOf(opener, wanted, { createsFolder: !isSource, beforeCreating });
@@ -118,17 +119,17 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
     if (isRestored) database.saveSharedAs(sha1, wanted.hashed?.areCopies ? 'copies' : 'originals');
   });
   const info = infoSavedAs(torrent, name, renamed);
-  if (!isShared && !mounts) {
-    mounts = mountsOf(folder, info.files);
-    database.withoutSyncs(() => database.saveMounts(sha1, mounts!));
-  }
+  const isKnown = recorded !== undefined || (isShared && lstat() === undefined);
+  const all = isKnown ? recorded : mountsOf(folder, info.files);
+  if (!isKnown) database.withoutSyncs(() => database.saveMounts(sha1, all!));
+  const mounts = isShared ? undefined : all;
   const requireDisks = mounts ? diskGuard(mounts, join(folder, name)) : ignoreDisks;
   saveGivenManifest(database, wanted, info);
   const files = follows || copies ? diskOf(opener, wanted, { follows, copies }) : plain;
   return { info, files, placed, saved, carried: undefined, isBehindLink, mounts, requireDisks };
 }
 
-/** Returns the mount points that a download has recorded. @throws {FileError} UNMOUNTED */
+/** Returns the mount points that a content has recorded. @throws {FileError} UNMOUNTED */
 function requireMounted(database: PeerDatabase, { sha1, folder }: ContentToOpen, torrent: ContentInfo) {
   const mounts = database.mounts(sha1, folder);
   const name = database.saved(sha1)?.name;
@@ -149,7 +150,16 @@ function place(
   if (hashed && saveAs) return placedAs(saveAs, new Map());
   const { database } = writer;
   const mayBeOpen = (name: string) => hasOpenAt(fullPathOf(folder, name));
-  return placeDownload({ info, sha1, former: former?.name, folder, wanted: saveAs, database, isOpen, mayBeOpen });
+  return placeDownload({
+    info,
+    sha1,
+    former: wanted.isCrossSeed ? saveAs : former?.name,
+    folder,
+    wanted: saveAs,
+    database,
+    isOpen,
+    mayBeOpen,
+  });
 }
 
 function openStore(
@@ -198,6 +208,7 @@ function describe(
     follows,
     notCopied: isShared ? undefined : database.notCopied(sha1),
     added: database.added(sha1),
+    seeding: database.seeding(sha1),
     unwanted: store.unwanted.bytes.slice(),
     isShared,
     manifestHash: database.manifestHash(sha1),

@@ -26,7 +26,9 @@ export function planRemoval(
     const there = database.savedAs(place.folder, place.savedAs);
     for (const sha1 of there.filter((each) => sha1s.includes(each))) {
       await contents.ending(sha1);
-      const deletable = (await contents.find(sha1)?.deletable(sha1s)) ?? [];
+      // Those that leave later still protect their files.
+      const gone = sha1s.slice(0, sha1s.indexOf(sha1) + 1);
+      const deletable = (await contents.find(sha1)?.deletable(gone)) ?? [];
       // The download folder may be a link.
       for (const [path, kind] of deletable) planned.addPath(kind, join(place.folder, relative(real, path)));
     }

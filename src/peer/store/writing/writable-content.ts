@@ -24,6 +24,7 @@ import type {
   PieceToWrite,
   WritingCalls,
 } from '../messages/storage-messages.ts';
+import { seededByOthers } from '../ownership/seeded-files.ts';
 import type { AppliedManifest } from '../pieces/applied-manifest.ts';
 import type { PieceStore } from '../pieces/piece-store.ts';
 import { requireSpace } from '../pieces/require-space.ts';
@@ -224,9 +225,13 @@ export class WritableContent {
 
   #deletion(leaving: readonly string[]): { readonly indexes: number[]; readonly keepsTree: boolean } {
     const { sha1, store, isBehindLink } = this.parts;
+    const { files } = this.parts.info;
     const { database } = this.#writer;
-    // The links and empty folders of a download that the user has shared stay too.
-    const keepsTree = database.sharedAs(sha1) === 'originals' || database.sharedWithin(sha1, leaving).length > 0;
+    const isShared = database.sharedAs(sha1) === 'originals' || database.sharedWithin(sha1, leaving).length > 0;
+    const isSeeded = seededByOthers(database, sha1, leaving);
+    const hasSeededFiles = isSeeded && files.some((index) => isSeeded(files.pathOf(index), files.lengthOf(index)));
+    // The links and empty folders stay with the files.
+    const keepsTree = isShared || hasSeededFiles === true;
     return { indexes: isBehindLink ? [] : store.deletable(leaving), keepsTree };
   }
 

@@ -57,6 +57,10 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     version: (sha1) => database.version(sha1),
     // A download syncs before it is done, and a share gets its version again from the counter.
     saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),
+    seeding: (sha1) => database.seeding(sha1),
+    saveSeeding: (records, isDurable) => write(isDurable, () => database.saveSeeding(records)),
+    replaceTorrent: (sha1, metainfo) => database.replaceTorrent(sha1, metainfo),
+    contentsAt: ({ folder, savedAs }) => database.savedAs(folder, savedAs),
     keepAsOriginals: (sha1) => database.saveSharedAs(sha1, 'originals'),
     manifestBytes: (sha1) => moved(database.manifest(sha1)),
     earlierBlob: (query, part) => moved(earlierBlob(database, query, part)),

@@ -6,6 +6,7 @@ import { Emitter } from '../../../runtime/emitter.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { ContentStatus, FeedOptions, FeedStatus } from '../../base/peer-control.ts';
 import { unknownFeed } from '../../base/peer-error.ts';
+import { checkedLimits } from '../../base/seeding-limits.ts';
 import type { FeedNotice, FeedParts } from '../../feeds/feed-parts.ts';
 import type { Feeds } from '../../feeds/feeds.ts';
 import type { Peer } from '../peer.ts';
@@ -54,8 +55,9 @@ export class PeerFeeds {
     const { absoluteSource } = await import('../../base/feed-source.ts');
     const source = absoluteSource(typed);
     const folder = resolve(options.folder ?? this.#host.downloads);
+    const seedingLimits = checkedLimits(options.seedingLimits);
     const feeds = await this.#load();
-    return await feeds.follow({ source, folder, removesRetired, isConfined, proxies, signal });
+    return await feeds.follow({ source, folder, removesRetired, seedingLimits, isConfined, proxies, signal });
   }
 
   /** @throws {PeerError} NOT_FOUND if the peer has no feeds */

@@ -3,12 +3,13 @@
 import { hash } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts';
-import { formatEndpoint } from '../../../bittorrent/magnet.ts';
+import { formatEndpoint, isSelected } from '../../../bittorrent/magnet.ts';
 import type { ProxyVariables } from '../../../net/http/proxy.ts';
 import { unwantedFiles } from '../../../peer/base/file-choice.ts';
 import { fileFilter } from '../../../peer/base/file-filter.ts';
 import { withAdvice, withGuesses } from '../../../peer/content/missing-name.ts';
 import type { PeerContent } from '../../../peer/content/peer-content.ts';
+import type { SourceChanges } from '../../../peer/content/torrent-sources.ts';
 import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../../../peer/content/wanted-content.ts';
 import { type Directory, nobodyHas } from '../../../peer/discovery/directory.ts';
 import type { NetworkIds } from '../../../peer/discovery/network/audience.ts';
@@ -18,12 +19,12 @@ import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { realFolder } from '../../base/data-folder/peer-folder.ts';
 import { FILE_POLICIES } from '../../base/file-policy.ts';
 import type { GetOptions } from '../../base/peer-control.ts';
-import { PeerError, unknownContent } from '../../base/peer-error.ts';
+import { noLimits, PeerError, unknownContent } from '../../base/peer-error.ts';
 import { findUpdate, startUpdate } from '../../paths/find-update.ts';
 import type { Peer } from '../peer.ts';
 import { noMatch, requireInFolder, type StartedDownload, unprovenPublisher } from '../status/completion.ts';
+import { changeWarning, unusedUrlWarnings } from './source-warnings.ts';
 import { pauseIfSuperseded, whenSuperseded } from './superseded.ts';
-import { unusedUrlWarnings } from './unused-urls.ts';
 import type { Asked } from './user-memory.ts';
 import { explainMissingDht } from './without-dht.ts';
 
@@ -103,6 +104,7 @@ async function startAsAsked(peer: Peer, request: Request): Promise<Started> {
   if (atomic && files)
     throw new PeerError('BAD_REQUEST', 'an atomic download has whole versions, so its files cannot be chosen');
   if (previous && follow) throw new PeerError('BAD_REQUEST', 'the previous version cannot be followed');
+  if (request.seedingLimits && (follow || previous)) throw noLimits('a followed download or a previous version');
   request.signal.throwIfAborted();
   const text = typeof what === 'string' ? what : '';
   const folder = folderOf(request);
@@ -119,6 +121,7 @@ async function startAsAsked(peer: Peer, request: Request): Promise<Started> {
 
 async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const { what, signal, peers = [], files, publisher, atomic: isAtomic, follow: isFollowed, saveAs } = request;
+  const { seedingLimits } = request;
   const text = typeof what === 'string' ? what : undefined;
   const folder = folderOf(request);
   const isUpdate = request.update || isAtomic || isFollowed;
@@ -146,11 +149,10 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
     name: found.name ?? request.name,
     saveAs: saveAs ?? found.saveAs,
   };
-  // Without patterns, also download the files that an earlier run left out.
-  const choices = {
-    ...choicesOf(request),
-    wants: files ? fileFilter(files) : () => true,
-  };
+  const { selectOnly } = found;
+  // Without a selection, also download the files that an earlier run left out.
+  const isLinked = (_: unknown, index: number) => !selectOnly || isSelected(selectOnly, index);
+  const choices = { ...choicesOf(request), wants: files ? fileFilter(files) : isLinked };
   const start = request.paused ? 'paused' : request.preview ? 'preview' : 'run';
   const known = peer.contents.get(formatInfoHash(found.infoHash));
   const isKnown = known !== undefined;
@@ -160,6 +162,11 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
     else if (request.isStrict) requireAsAsked(known, request);
   }
   const policy = FILE_POLICIES[isFollowed ? 'get --follow' : 'get --update'];
+  let changes: SourceChanges | undefined;
+  const plain = {
+    mayJoin: (other: string) => !peer.paths.entries.drives(other),
+    onChanges: (made: SourceChanges) => (changes = made),
+  };
   const content = update
     ? await startUpdate(
         peer,
@@ -167,10 +174,13 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
         { peers, choices, start, publisher, isAtomic, ...policy, onPlace: request.take },
         signal,
       )
-    : await peer.contents.download(wanted, { folder, peers, choices, start, publisher });
+    : await peer.contents.download(wanted, { ...plain, folder, peers, choices, start, publisher, seedingLimits });
+  if (update && seedingLimits) await peer.contents.setSeedingLimits(content.sha1, seedingLimits);
+  if (isKnown && selectOnly && !files && content.download) await alsoWant(content, isLinked);
   if (isKnown && !update && isIn(content, request.folder) && start === 'run' && !peer.paths.statusOf(content.sha1))
     await askAgain(content, request);
-  const warnings = [...warningsOf(found), ...unusedUrlWarnings(found, content), ...(update?.warnings ?? [])];
+  const warnings = [...warningsOf(found), ...unusedUrlWarnings(found), ...(update?.warnings ?? [])];
+  if (changes) warnings.push(changeWarning(content.name ?? content.sha1, changes));
   for (const { path, keptAs } of peer.paths.takeUnreported()) {
     warnings.push(`an interrupted update is finished now, and has kept your ${path} as ${keptAs}`);
   }
@@ -302,6 +312,12 @@ async function askAgain(content: PeerContent, { files, overwrite }: Request): Pr
   // Overwriting applies to all chosen files, and the user has named only these.
   if (overwrite && !download.isShared) await content.choose(others);
   await content.restore(overwrite, (index) => !others.has(index));
+}
+
+/** Adds files to those that a listed download wants. */
+async function alsoWant(content: PeerContent, wants: (file: unknown, index: number) => boolean): Promise<void> {
+  const { info, unwanted } = content.download!;
+  await content.choose(unwantedFiles(info, (file, index) => !unwanted.has(index) || wants(file, index)));
 }
 
 function folderOf({ folder, downloads }: Request): string {

@@ -1,7 +1,7 @@
 // Makes the peers of a user act as one. A download belongs to the peer that was last asked for it, with all that is
 // known about its files, its publisher and its version. No two peers write to one path.
 
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { FolderInUseError, lockFolder } from '../../../peer/disk/folder-lock.ts';
 import type { moveDownload as MoveDownload } from '../../../peer/store/database/move-download.ts';
 import {
@@ -12,7 +12,7 @@ import {
 } from '../../../peer/store/database/stored-downloads.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { downloadsFolder, lastingFolder, realFolder } from '../../base/data-folder/peer-folder.ts';
-import { CommandNote, type Item } from '../../base/data-folder/running-commands.ts';
+import { CommandNote, type Item, runningCommands } from '../../base/data-folder/running-commands.ts';
 import type { ContentStatus } from '../../base/peer-control.ts';
 import { PeerError } from '../../base/peer-error.ts';
 import type { Entries } from '../../entries/entries.ts';
@@ -124,6 +124,23 @@ export class UserMemory {
     } finally {
       lock?.release();
     }
+  }
+
+  /** Call it before the files of a download are deleted. @throws {PeerError} IN_USE if a command seeds them */
+  requireUnused({ sha1, folder, savedAs }: ContentStatus): void {
+    if (savedAs === null) return;
+    const path = join(realFolder(folder), savedAs, sep);
+    const seedsIt = (other: ContentStatus) => {
+      if (other.sha1 === sha1 || other.savedAs === null || other.isShared) return false;
+      const theirs = join(realFolder(other.folder), other.savedAs, sep);
+      return theirs.startsWith(path) || path.startsWith(theirs);
+    };
+    const command = runningCommands(this.#options.data).find(
+      ({ pid, contents }) => pid !== process.pid && contents.some(seedsIt),
+    );
+    if (!command) return;
+    const who = `\`swarmkeeper ${command.name}\` (process ${command.pid})`;
+    throw new PeerError('IN_USE', `${who} seeds files of ${join(folder, savedAs)}; stop it first, or keep the files`);
   }
 
   /**

@@ -1,6 +1,7 @@
 // What "done" means for a download and for a share. Both implementations of `PeerControl` use it.
 
 import { resolve } from 'node:path';
+import { parseMagnet } from '../../../bittorrent/magnet.ts';
 import { PUBLISHER_VERDICT_MS } from '../../../peer/swarm/versions/publisher-check.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
@@ -33,6 +34,8 @@ export interface StartedDownload {
   readonly warnings: readonly string[];
   /** The patterns that chose its files, if any. */
   readonly files: readonly string[] | undefined;
+  /** True if its magnet link selects files. */
+  readonly hasSelection?: boolean | undefined;
   /** The key that must have signed it. */
   readonly publisher?: string | undefined;
   /** Calls the listener with the events of this content, until the returned function is called. */
@@ -52,8 +55,9 @@ export function contentHandle(peer: PeerControl, download: StartedDownload, scop
     warnings,
     async completed(options = {}): Promise<CompleteContent> {
       const content = await seeding(peer, download, options, scope);
-      if (files && !(await peer.files(awaitedId(download, download.isFollowed))).some(({ isWanted }) => isWanted)) {
-        throw noMatch(content.name, files);
+      const isChosen = files !== undefined || download.hasSelection;
+      if (isChosen && !(await peer.files(awaitedId(download, download.isFollowed))).some(({ isWanted }) => isWanted)) {
+        throw files ? noMatch(content.name, files) : nothingSelected(content.name);
       }
       const path = pathOf(content);
       if (publisher !== undefined && content.version?.key !== publisher) {
@@ -128,9 +132,18 @@ export async function hasBegun(download: ContentHandle, maxWaitMs: number, paren
   return isKnown;
 }
 
+/** Returns whether a download has all that is wanted, and seeds it or has finished seeding. */
+export function isComplete(content: {
+  readonly state: string;
+  readonly hasFinishedSeeding?: boolean | undefined;
+}): boolean {
+  return content.state === 'seeding' || content.hasFinishedSeeding === true;
+}
+
 /** Returns whether a download is over only because none of its data is wanted. */
-export function wantsNothing({ state, size, bytesDone, taken }: ContentStatus): boolean {
-  return state === 'seeding' && size !== 0 && bytesDone === 0 && !taken;
+export function wantsNothing(content: ContentStatus): boolean {
+  const { size, bytesDone, taken } = content;
+  return isComplete(content) && size !== 0 && bytesDone === 0 && !taken;
 }
 
 export function requireInFolder(
@@ -150,6 +163,15 @@ export function unprovenPublisher(path: string, publisher: string): PeerError {
 
 export function noMatch(name: string | null, patterns: readonly string[]): PeerError {
   return new PeerError('NO_SUCH_FILE', `${name} has no file that matches ${patterns.join(' or ')}; check --files`);
+}
+
+function nothingSelected(name: string | null): PeerError {
+  return new PeerError('NO_SUCH_FILE', `so= of the magnet link selects no file of ${name}; check the link`);
+}
+
+/** Returns whether a text is a magnet link that selects files (BEP 53). @param text has been accepted by `get` */
+export function selectsFiles(text: unknown): boolean {
+  return typeof text === 'string' && /^magnet:/i.test(text) && parseMagnet(text).selectOnly !== undefined;
 }
 
 /** Returns whether an error only means that nobody shares a content now. */
@@ -224,7 +246,7 @@ async function seeding(
         reject(CANNOT_FOLLOW.has(code) ? new PeerError(code, message) : new PausedError(content));
       } else if (following) {
         if (following.state === 'current' || following.problem?.code === 'EDITED') resolve(content);
-      } else if (content.state === 'seeding') resolve(content);
+      } else if (isComplete(content)) resolve(content);
       else if (content.reasonCode === 'OTHER_PUBLISHER') reject(new PeerError(content.reasonCode, content.reason!));
       else if (hasFailed(content)) reject(new PausedError(content));
       await timeout?.check(content);

@@ -7,6 +7,7 @@ import type { Receipt } from '../../entries/entry-record.ts';
 import { trackerStatuses } from './tracker-statuses.ts';
 
 const MAX_TAKEN_LISTED = 100;
+const MS = 1_000;
 
 /**
  * What a content is doing now: checking its files, or else downloading them. Amounts in bytes, speeds in bytes per
@@ -88,6 +89,7 @@ export function contentStatus(
       ? { reused: filled.total, reuseSpeed: state === 'downloading' ? Math.round(filled.bytesPerSecond(now)) : 0 }
       : {}),
     uploaded: connections?.upMeter.total ?? 0,
+    ...(download && seedingStatus(content)),
     ...(compression?.savedDown ? { downloadSaved: compression.savedDown } : {}),
     ...(compression?.savedUp ? { uploadSaved: compression.savedUp } : {}),
     downSpeed: Math.round(connections?.downMeter.bytesPerSecond(now) ?? 0),
@@ -110,6 +112,16 @@ export function contentStatus(
     ...(version && { version: { number: version.number, key: version.key, isOwn: sharedPath !== undefined } }),
     ...(following && { following }),
     ...(delivery && { delivery }),
+  };
+}
+
+function seedingStatus(content: PeerContent): Pick<ContentStatus, 'totals' | 'seedingLimits' | 'hasFinishedSeeding'> {
+  const { totals, limits } = content.seeding;
+  const { downloaded, uploaded, seedingMs } = totals;
+  return {
+    totals: { downloaded, uploaded, seedingSeconds: Math.floor(seedingMs / MS) },
+    ...(limits.ratio + limits.seconds > 0 && { seedingLimits: limits }),
+    ...(content.hasFinishedSeeding && { hasFinishedSeeding: true }),
   };
 }
 

@@ -23,5 +23,9 @@ export function rowsToRemove(entry: Entry, statuses: StatusList): string[] {
   const shares = entry.contents.filter(({ sharedPath }) => sharedPath !== undefined);
   const isShare = (sha1: string): boolean => shares.some((share) => share.sha1 === sha1);
   const rows = rowsOf(entry, statuses).reverse();
-  return [...rows.filter(isShare), ...rows.filter((sha1) => !isShare(sha1))];
+  const downloads = rows.filter((sha1) => !isShare(sha1));
+  const addedMs = (sha1: string): number => statuses.get(sha1)?.added ?? 0;
+  // Of two torrents for the same files, the first has created them, and the second protects them.
+  if (entry.next === undefined) downloads.sort((a, b) => addedMs(b) - addedMs(a));
+  return [...rows.filter(isShare), ...downloads];
 }

@@ -20,7 +20,7 @@ export const HOST = '127.0.0.1';
 
 export interface RoomOptions
   extends Partial<Omit<OpenPeerOptions, 'data' | 'keeps' | 'cluster' | 'client'>>,
-    Pick<OpenPeerOptions['client'], 'localDiscovery' | 'uploadRate' | 'downloadRate'> {
+    Pick<OpenPeerOptions['client'], 'localDiscovery' | 'uploadRate' | 'downloadRate' | 'seedingLimits'> {
   readonly clock?: Clock;
 }
 
@@ -52,11 +52,11 @@ export class Room {
   async open(
     name: string,
     keeps: OpenPeerOptions['keeps'] = 'everything',
-    { clock, localDiscovery, uploadRate, downloadRate, ...options }: RoomOptions = {},
+    { clock, localDiscovery, uploadRate, downloadRate, seedingLimits, ...options }: RoomOptions = {},
   ): Promise<LocalPeer> {
     const folders = { data: this.path(`${name}-data`), downloads: this.path(name) };
     const environment = { machine: new InProcessMachine(), ...(clock && { clock }) };
-    const client = { host: HOST, localDiscovery, uploadRate, downloadRate };
+    const client = { host: HOST, localDiscovery, uploadRate, downloadRate, seedingLimits };
     const peer = await openPeer({ ...folders, keeps, cluster: this.#cluster, client, environment, ...options });
     this.#peers.push(peer);
     confirmEveryCode(peer);

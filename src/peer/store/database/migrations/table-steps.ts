@@ -72,6 +72,11 @@ export const TABLE_STEPS: readonly string[] = [
     UPDATE CONTENT SET owner = sha1;
     CREATE TABLE BASE (key TEXT PRIMARY KEY NOT NULL, bytes BLOB NOT NULL);`,
   'CREATE TABLE ENTRY (id TEXT PRIMARY KEY NOT NULL, folder TEXT, name TEXT, state TEXT NOT NULL, UNIQUE (folder, name));',
+  `ALTER TABLE CONTENT ADD COLUMN uploaded INTEGER NOT NULL DEFAULT 0;
+    ALTER TABLE CONTENT ADD COLUMN downloaded INTEGER NOT NULL DEFAULT 0;
+    ALTER TABLE CONTENT ADD COLUMN seeding_ms INTEGER NOT NULL DEFAULT 0;
+    ALTER TABLE CONTENT ADD COLUMN seed_ratio REAL;
+    ALTER TABLE CONTENT ADD COLUMN seed_seconds INTEGER;`,
 ];
 
 /** Returns the migration of a table that had a row for each file. @param entry an expression of its former columns */

@@ -2,6 +2,7 @@
 
 import { pathOf } from '../../sharing/base/listed-entries.ts';
 import type { ContentStatus, SeedingLimits } from '../../sharing/base/peer-control.ts';
+import { isTyped } from '../options/configuration.ts';
 import { shownPath } from '../terminal/output.ts';
 import { formatBytes } from '../terminal/table.ts';
 import type { TransferView } from './view/transfer-view.ts';
@@ -14,11 +15,15 @@ const UNITS = [
 
 /** Returns undefined unless one of the options is given. */
 export function limitsOf(options: {
-  readonly seedRatio?: number;
-  readonly seedTime?: number;
+  readonly seedRatio?: number | undefined;
+  readonly seedTime?: number | undefined;
 }): SeedingLimits | undefined {
   const { seedRatio: ratio, seedTime: seconds } = options;
   return ratio === undefined && seconds === undefined ? undefined : { ratio, seconds };
+}
+
+export function hasTypedLimits(): boolean {
+  return isTyped('--seed-ratio') || isTyped('--seed-time');
 }
 
 /** Rounds down, so that a limit is never shown as reached before it is. */

@@ -319,10 +319,7 @@ export function peerControlConformance(
       const urls = (count: number) => Array.from({ length: count }, (_, i) => `${UNKNOWN_HOST_URL}${i}`);
       const link = `magnet:?xt=urn:btih:${UNKNOWN}&xs=${urls(MAX_TORRENT_URLS + 2).join('&xs=')}`;
       assert.match(await warningsOf(link), /^only the first 10 xs= .* ignoring the last 2$/);
-      assert.match(
-        await warningsOf(`magnet:?xt=urn:btih:${UNKNOWN}&ws=${UNKNOWN_HOST_URL}`),
-        /new ws= and xs= .* ignored/,
-      );
+      assert.match(await warningsOf(`magnet:?xt=urn:btih:${UNKNOWN}&ws=${UNKNOWN_HOST_URL}`), /has 1 more web seed/);
       await peer.remove(UNKNOWN);
       const { metainfo, info } = withWebSeeds(
         testContent([{ path: [], length: 9 }], { pieceLength: 16_384 }),

@@ -668,7 +668,7 @@ export interface GetOptions {
   readonly sequential?: boolean | undefined;
   /** Replaces the user's files that have the same names. Otherwise they pause the download. */
   readonly overwrite?: boolean | undefined;
-  /** Default: those that it has, or else those of the peer. They do not work with `follow`, or for the URL of a file. */
+  /** Default: those that it has, or else those of the peer. They do not work with `follow`, `previous` or `share`. */
   readonly seedingLimits?: SeedingLimits | undefined;
   /** Adds the content without starting the download. */
   readonly paused?: boolean | undefined;

@@ -147,15 +147,14 @@ export class LocalPeer implements PeerControl {
   async get(what: string | TorrentBytes, options: LocalGetOptions = {}): Promise<ContentHandle> {
     const { files, update, atomic, publisher, previous } = options;
     const isUrl = typeof what === 'string' && isWebUrl(what) && !previous;
-    const needsTorrent = Boolean(
-      files || update || atomic || publisher || options.follow || checkedLimits(options.seedingLimits),
-    );
+    const needsTorrent = Boolean(files || update || atomic || publisher || options.follow);
     if (options.sha256 !== undefined && (!isUrl || needsTorrent)) {
       throw new PeerError(
         'BAD_REQUEST',
         'a SHA-256 can be checked only for the URL of a file, without options for torrents',
       );
     }
+    if (options.share && options.seedingLimits) throw noLimits('a shared file from a URL');
     if (!isUrl) return await this.#getContent(what, options);
     const web = await this.#loadWeb();
     const request = { ...options, signal: this.#signal(options.signal) };

@@ -39,7 +39,7 @@ async function open(t) {
 const linkTo = (sha1, ...trackers) =>
   [`magnet:?xt=urn:btih:${sha1}`, ...trackers.map((url) => `tr=${encodeURIComponent(url)}`)].join('&');
 
-test('a private torrent changes to its new passkey for good, and says so without showing it', async (t) => {
+test('a private torrent changes to its new passkey permanently, and says so without showing it', async (t) => {
   const stage = await open(t);
   const { site } = stage;
   const { sha1 } = await stage.get(site.torrent({ isPrivate: true, passkeys: [OLD] }));

@@ -7,11 +7,21 @@ import type { UrlOptions } from './url-options.ts';
 /** The options of `get`, with those for URLs read and checked. */
 export type GetOptions = Omit<TypedOptions, keyof UrlOptions> & UrlOptions;
 
+/** Otherwise typed limits are a mistake, and those of a variable or a configuration file do not apply. */
+export function canHaveLimits({
+  seed,
+  follow,
+  previous,
+  share,
+}: Pick<TypedOptions, 'seed' | 'follow' | 'previous' | 'share'>): boolean {
+  return seed && !follow && !previous && !share;
+}
+
 /** Returns what the peer needs of them. */
 export function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, ...rest }: GetOptions) {
   const { update, previous, follow, atomic, publisher, sha256, headers, share, name: saveAs } = rest;
   const versions = { update, previous, follow, atomic, publisher };
-  const seedingLimits = limitsOf(rest);
+  const seedingLimits = canHaveLimits(rest) ? limitsOf(rest) : undefined;
   return { folder, saveAs, peers, files, sequential, overwrite, ...versions, sha256, headers, share, seedingLimits };
 }
 

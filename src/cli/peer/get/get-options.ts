@@ -21,7 +21,6 @@ const NOT_FOR_FEEDS = [
   'seed',
 ];
 
-const NOT_FOR_LIMITS = ['seed', 'follow', 'previous', 'share', 'sha256'];
 const NOT_FOR_DRY_RUNS = ['background', 'feed', 'follow', 'update', 'previous', 'atomic', 'overwrite'];
 const OWN_LIMIT = "The files stay (default: the peer's setting)";
 
@@ -96,8 +95,8 @@ export function declareGet() {
       'With the --feed of a Swarmkeeper tracker: remove retired releases, and delete the unchanged files that were downloaded for it',
     )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
-    .addOption(seedRatioOption(OWN_LIMIT).conflicts(NOT_FOR_LIMITS))
-    .addOption(seedTimeOption(OWN_LIMIT).conflicts(NOT_FOR_LIMITS))
+    .addOption(seedRatioOption(OWN_LIMIT))
+    .addOption(seedTimeOption(OWN_LIMIT))
     .addOption(
       new Option(
         '--dry-run',

@@ -18,11 +18,11 @@ import { allOrReport, tellFailure } from '../all-or-report.ts';
 import type { FollowingView } from '../follow/following-view.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerSettings } from '../peer-settings.ts';
-import { tellSeeded } from '../seeding-lines.ts';
+import { hasTypedLimits, tellSeeded } from '../seeding-lines.ts';
 import { itOrThem } from '../view/in-the-way-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
-import { choicesOf, type GetOptions, optionsForEach } from './get-choices.ts';
+import { canHaveLimits, choicesOf, type GetOptions, optionsForEach } from './get-choices.ts';
 import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellStillSharing, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
 import { serveWaiting, tellOthersHow, UrlReporter } from './url-reporter.ts';
@@ -36,6 +36,9 @@ export async function getToFolder(
   options: GetOptions,
   command: CommandUnknownOpts,
 ): Promise<void> {
+  if (!canHaveLimits(options) && hasTypedLimits()) {
+    command.error('error: --seed-ratio and --seed-time do not work with --no-seed, --follow, --previous or --share');
+  }
   checkTargetFolder(options.output, wanted);
   const optionsFor = await optionsForEach(wanted, options);
   if (options.background) {

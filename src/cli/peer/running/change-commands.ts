@@ -17,6 +17,7 @@ import {
 import type { ContentStatus, PeerControl, SeedingLimits } from '../../../sharing/base/peer-control.ts';
 import { endsTheWait, hasFailed, isGone } from '../../../sharing/items/status/completion.ts';
 import { CommandError } from '../../command-error.ts';
+import { isTyped } from '../../options/configuration.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
 import { limitsOf } from '../seeding-lines.ts';
@@ -65,14 +66,18 @@ export function resumeCommand() {
   return runningPeerCommand('resume')
     .description('Resume paused downloads or shares of the running peer, and offer them in this network too')
     .argument('[content...]', CONTENT)
-    .option('--all', 'Resume everything')
+    .option('--all', 'Resume everything, except what has finished seeding')
     .addOption(new Option('--overwrite', 'Replace existing files of yours that have the same names').conflicts('all'))
-    .addOption(seedRatioOption(OWN_LIMIT).conflicts('all'))
-    .addOption(seedTimeOption(OWN_LIMIT).conflicts('all'))
+    .addOption(seedRatioOption(OWN_LIMIT))
+    .addOption(seedTimeOption(OWN_LIMIT))
     .addHelpText('after', '\nExample:\n  swarmkeeper resume big.iso\n  swarmkeeper resume big.iso --seed-ratio 3')
     .action((texts, options, command) =>
       changeEach(texts, options, command, async (peer, { id, contents: [, ...others] }) => {
-        const limits = limitsOf(options);
+        // A variable or a configuration file means the peer's limits.
+        const limits = limitsOf({
+          seedRatio: isTyped('--seed-ratio') ? options.seedRatio : undefined,
+          seedTime: isTyped('--seed-time') ? options.seedTime : undefined,
+        });
         if (limits) await setLimits(peer, id, limits);
         const { state } = await resume(peer, id, options.overwrite);
         // The ID retries only the first content after a problem.

@@ -13,7 +13,7 @@ export function canHaveLimits({
   follow,
   previous,
   share,
-}: Pick<TypedOptions, 'seed' | 'follow' | 'previous' | 'share'>): boolean {
+}: Pick<GetOptions, 'seed' | 'follow' | 'previous' | 'share'>): boolean {
   return seed && !follow && !previous && !share;
 }
 

@@ -29,7 +29,7 @@ function seed(options = {}) {
     announces.enterAnew();
   };
   const heard = () => site.requests.map(({ passkey, event }) => `${passkey} ${event}`);
-  return { clock: network.clock, site, announces, become, renewPasskey, heard };
+  return { clock: network.clock, site, content, announces, become, renewPasskey, heard };
 }
 
 test('a new passkey is announced immediately, although the refusal of the old one asked for a long pause', async () => {
@@ -42,6 +42,35 @@ test('a new passkey is announced immediately, although the refusal of the old on
   await clock.advance(100);
   assert.deepEqual(heard(), ['old started', 'old none', 'old stopped', 'new started']);
   assert.partialDeepStrictEqual(announces.reports, [{ url: site.url('new'), result: { peers: 1 } }]);
+});
+
+test('each `started` counts from zero, so that a site credits no byte twice', async () => {
+  const { clock, site, content, become, renewPasskey } = seed();
+  const steps = [
+    [100, renewPasskey],
+    [130, () => become('paused')],
+    [130, () => become('seeding')],
+    // A repair has reset the counter.
+    [7, renewPasskey],
+  ] as const;
+  await clock.advance(1_000);
+  for (const [uploaded, step] of steps) {
+    content.current = { ...COMPLETE, uploaded };
+    // The site must not refuse a step as too early.
+    for (const request of site.requests) Object.assign(request, { atMs: -SITE_INTERVAL_MS });
+    step();
+    await clock.advance(1_000);
+  }
+  const told = site.requests.map(({ event, uploaded }) => `${event} ${uploaded}`);
+  assert.deepEqual(told, [
+    'started 0',
+    'stopped 100',
+    'started 0',
+    'stopped 30',
+    'started 0',
+    'stopped 7',
+    'started 0',
+  ]);
 });
 
 test('a new passkey counts while the content waits for its first announce', async () => {

@@ -39,7 +39,7 @@ export interface AnnouncedContent {
   progress(): Progress;
 }
 
-/** Bytes, counted since the first announce of the content. */
+/** Bytes. `ContentReport` subtracts what the trackers were told before the content's last `stopped`. */
 export interface Progress {
   readonly uploaded: number;
   readonly downloaded: number;

@@ -46,6 +46,7 @@ export class TrackerClient {
   readonly #announcing = new Set<Announcing>();
   /** The URL of the tracker that last gave peers for each content. It outlasts a pause, as those peers do. */
   readonly #lastTrackers = new WeakMap<AnnouncedContent, string>();
+  readonly #lastReports = new WeakMap<AnnouncedContent, ContentReport>();
 
   constructor({ scope, machine = SYSTEM_NETWORK, udpRetries = UDP_RETRIES }: TrackerClientOptions = {}) {
     this.#scope = scope?.child() ?? Scope.root();
@@ -62,7 +63,9 @@ export class TrackerClient {
 
   /** Trackers take all announces with the same report for those of one peer. */
   newReport(content: AnnouncedContent): ContentReport {
-    return new ContentReport(content, this.#scope.random);
+    const report = new ContentReport(content, this.#scope.random, this.#lastReports.get(content));
+    this.#lastReports.set(content, report);
+    return report;
   }
 
   /**

@@ -5,13 +5,21 @@ const DUPLICATE_MS = 30_000;
 const REFUSAL_MS = 5;
 const PAUSE = { interval: SITE_INTERVAL_MS / 1_000, 'min interval': SITE_INTERVAL_MS / 1_000 };
 
+interface SiteRequest {
+  readonly passkey: string;
+  readonly event: string;
+  readonly uploaded: number;
+  readonly atMs: number;
+  readonly isAccepted: boolean;
+}
+
 /**
  * A tracker with both IP versions that answers as UNIT3D does. It knows a peer by its ID, whatever its address. It refuses
  * an event that is repeated within 30 seconds, and other announces within the interval.
  */
 export class PrivateSite {
   readonly validPasskeys = new Set(['old', 'new']);
-  readonly requests: { passkey: string; event: string; address: string; atMs: number; isAccepted: boolean }[] = [];
+  readonly requests: SiteRequest[] = [];
   /** The time for an accepted announce. A refusal is quicker. */
   acceptMs = 50;
   readonly #network: SimulatedTrackers;
@@ -33,11 +41,12 @@ export class PrivateSite {
     return this.requests.filter(({ isAccepted }) => isAccepted).map(({ event }) => event);
   }
 
-  readonly #answer: Site = (url, address) => {
+  readonly #answer: Site = (url) => {
     const passkey = url.pathname.split('/').at(-1)!;
     const event = url.searchParams.get('event') ?? 'none';
+    const uploaded = Number(url.searchParams.get('uploaded'));
     const refusal = this.#refusalOf(passkey, event);
-    this.requests.push({ passkey, event, address, atMs: this.#network.clock.now(), isAccepted: !refusal });
+    this.requests.push({ passkey, event, uploaded, atMs: this.#network.clock.now(), isAccepted: !refusal });
     if (refusal) return { afterMs: REFUSAL_MS, reply: { 'failure reason': refusal, ...PAUSE } };
     return { afterMs: this.acceptMs, reply: { ...PAUSE, peers: Uint8Array.of(32, 32, 32, 32, 1, 1) } };
   };

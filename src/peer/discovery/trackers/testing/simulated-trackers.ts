@@ -31,7 +31,7 @@ export interface SimulatedTracker {
   readonly heard: { readonly atMs: number; readonly infoHash?: string }[];
 }
 
-export type Site = (url: URL, address: string) => { readonly afterMs: number; readonly reply: BencodeInput };
+export type Site = (url: URL) => { readonly afterMs: number; readonly reply: BencodeInput };
 
 export class SimulatedTrackers {
   readonly clock = new TestClock();
@@ -75,10 +75,10 @@ export class SimulatedTrackers {
   }
 
   readonly #httpGet: MachineNetwork['httpGet'] = async (url, { at, signal }) => {
-    const { address, condition, heard, site } = this.#byAddress.get(at!.address)!;
+    const { condition, heard, site } = this.#byAddress.get(at!.address)!;
     heard.push({ atMs: this.clock.now(), infoHash: /info_hash=([^&]*)/.exec(url)![1] });
     if (site) {
-      const { afterMs, reply } = site(new URL(url), address);
+      const { afterMs, reply } = site(new URL(url));
       await pause(this.clock, afterMs, signal);
       return { status: 200, body: encode(reply) };
     }

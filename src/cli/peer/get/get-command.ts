@@ -21,7 +21,8 @@ export function getCommand() {
     if (options.dryRun) {
       checkDryRun(wanted, options, command);
       // Here, --name says under which name the copy lies in the folder, so it works for a torrent file too.
-      const forUrls = urlOptionsOf(wanted, { ...options, name: undefined }, command);
+      const { name: _, ...others } = options;
+      const forUrls = urlOptionsOf(wanted, others, command);
       const { getDryRun } = await import('./get-dry-run.ts');
       await getDryRun(wanted, { ...options, ...forUrls });
       return;

@@ -144,7 +144,7 @@ test('the details of a download list its trackers, without passkeys', { skip: br
     await dialog.getByRole('button', { name: 'Download', exact: true }).click();
     await page.getByText('Details', { exact: true }).click();
     const rows = page.getByRole('table', { name: 'Trackers of film' }).getByRole('row');
-    await rows.filter({ hasText: /working, 7 seeders, 1 leecher1(?:just now|.* ago)in \d/ }).waitFor();
+    await rows.filter({ hasText: /working, 7 seeders, 1 leecherlast announce (?:just now|.* ago)1in \d/ }).waitFor();
     await rows.filter({ hasText: /announce\/\*\*\*failed: .*ECONNREFUSED.*in \d+ s/ }).waitFor();
     await rows.filter({ hasText: 'your cluster, working' }).waitFor();
     await assertAccessibleIn(page, VIEWS);

@@ -23,12 +23,12 @@ import type { GetOptions } from './get-choices.ts';
 /** @throws {CommandError} NOT_WHOLE, NEEDS_TORRENT; as `allOrReport`, `fromFile`, `torrentAtUrl` and `checkCopy` */
 export async function getDryRun(wanted: readonly string[], options: GetOptions): Promise<void> {
   const json = options.json === true;
-  await using scope = Scope.root();
+  const scope = Scope.root();
   const jobs = wanted.map((text, index) => async () => {
     if (index > 0 && !json) printLine();
     await showAndCheck(scope, await readTorrent(text, options), options);
   });
-  await allOrReport(jobs, (error) => printFailure(error, json), 1);
+  await allOrReport(jobs, (error) => printFailure(error, json), 1).finally(() => scope.close());
 }
 
 async function showAndCheck(scope: Scope, metainfo: Metainfo, options: GetOptions): Promise<void> {

@@ -20,12 +20,12 @@ export async function torrentAtUrl(
   options: Pick<LocalGetOptions, 'headers' | 'timeoutMs' | 'onWarning'> & InterfaceChoice,
 ): Promise<TorrentBytes> {
   const address = { url: parseUrl(url).href, headers: checkedHeaders(options.headers), isConfined: false };
-  await using scope = Scope.root({ sources: chosenSources(options) });
+  const scope = Scope.root({ sources: chosenSources(options) });
   const found = await untilBegun(url, options, scope, ({ signal, ...asking }) => {
     signal.addEventListener('abort', () => void scope.close(signal.reason));
     const parts = { web: realWeb(), slots: new ConnectionSlots(), timeoutMs: options.timeoutMs };
     return askForEither(new ServerSession(address, { ...asking, ...parts }), '', scope);
-  });
+  }).finally(() => scope.close());
   if (found instanceof Uint8Array) return { bytes: found, called: shownUrl(url) };
   found.close();
   throw new PeerError('NOT_A_TORRENT', `${shownUrl(url)} is no torrent file; give the path or URL of one`);

@@ -55,16 +55,15 @@ const COLUMNS: readonly TableColumn<TrackerView>[] = [
         <span class="cell-sub" title={tracker.message ?? undefined}>
           {resultOf(tracker)}
         </span>
+        {tracker.lastAnnounce !== null && (
+          <span class="cell-sub">
+            last announce <RelativeTime at={tracker.lastAnnounce} />
+          </span>
+        )}
       </>
     ),
   },
   { key: 'peers', title: 'Peers', align: 'end', cell: ({ peers }) => peers ?? NOTHING },
-  {
-    key: 'last',
-    title: 'Last announce',
-    align: 'end',
-    cell: ({ lastAnnounce }) => (lastAnnounce === null ? NOTHING : <RelativeTime at={lastAnnounce} />),
-  },
   {
     key: 'next',
     title: 'Next announce',

@@ -66,7 +66,11 @@ async function timeAdding(seeder: Seeder, folders: SeederFolders, announced: Pro
     const before = cpuSeconds();
     const beganMs = performance.now();
     await whileRunning(program, Promise.all([seeder.add(program, folders), announced]));
-    return { wallS: secondsSince(beganMs), cpuS: cpuSeconds() - before };
+    const duration = { wallS: secondsSince(beganMs), cpuS: cpuSeconds() - before };
+    // `stop` would kill a slow program, and the restart would then measure a recovery.
+    program.kill('SIGTERM');
+    await program.ended;
+    return duration;
   } finally {
     await program.stop();
   }

@@ -222,8 +222,12 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#manager.isDriven(this.sha1);
   }
 
+  get lacksDisk(): boolean {
+    return problemOf(this.#loop.state)?.code === 'UNMOUNTED';
+  }
+
   get waitsForDisk(): boolean {
-    return problemOf(this.#loop.state)?.code === 'UNMOUNTED' && !this.scope.isClosed && !this.isDriven;
+    return this.lacksDisk && !this.scope.isClosed && !this.isDriven;
   }
 
   /** Whether it was added with `beforeOpening`. After a restart, the caller then adds it again. */

@@ -152,6 +152,11 @@ export class Storage {
     await this.#writing.call('replaceTorrent', sha1, metainfo);
   }
 
+  /** Returns whether the user shares a content from their own files. It need not be open. */
+  async isShare(sha1: string): Promise<boolean> {
+    return await this.#writing.call('isShare', sha1);
+  }
+
   /** Returns the sha1s of the contents that are saved at a place. */
   async contentsAt(place: Place): Promise<string[]> {
     return await this.#writing.call('contentsAt', place);

@@ -26,6 +26,14 @@ export interface ReplacingPeer extends Pick<PathParts, 'scope' | 'manager' | 'co
   remove(sha1: string): Promise<void>;
 }
 
+/** Opens the contents of a path that have waited for its disk. Call it once the path has been read. */
+export async function openEarlier({ entry }: Pick<ReplacingPeer, 'entry'>): Promise<void> {
+  for (const content of entry.contents.filter(({ lacksDisk }) => lacksDisk)) {
+    content.retry();
+    await content.settled().catch(() => {});
+  }
+}
+
 /** The same files may stay shared for another audience, for example as a private torrent. */
 export async function removeEarlier({ torrent, content, version }: NewShare, peer: ReplacingPeer): Promise<string[]> {
   const { manager, entry, twins } = peer;
@@ -36,7 +44,11 @@ export async function removeEarlier({ torrent, content, version }: NewShare, pee
     if (hasKeyOf(twin, version) || !(await hasSameFiles(info, async () => manifest, torrent, peer)))
       await twins.remove(sha1, entry);
   }
+  // The path no longer leads to their disk.
+  const isShare = async (other: PeerContent) => other.lacksDisk && (await manager.storage.isShare(other.sha1));
   const replaced: PeerContent[] = [];
+  for (const other of entry.contents)
+    if (other !== content && !other.download && (await isShare(other))) replaced.push(other);
   for (const other of manager.contents
     .sharedFrom(join(torrent.folder, content.name!))
     .filter((each) => each !== content)) {

@@ -18,7 +18,7 @@ import {
 } from '../../peer/store/create-torrent/make-torrent.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
-import { hasKeyOf, type NewShare, type ReplacingPeer, removeEarlier } from './earlier-shares.ts';
+import { hasKeyOf, type NewShare, openEarlier, type ReplacingPeer, removeEarlier } from './earlier-shares.ts';
 import { hashedPathOf, needsOwnHash, sha1Of, tagged } from './path-hash.ts';
 import type { PathParts } from './path-parts.ts';
 import { isMovedAway, isSameFile, type Verdict, verdictOn } from './same-bytes.ts';
@@ -156,6 +156,7 @@ async function addVersion(
   const { metainfo, manifest, folder, follows } = torrent;
   const sha1 = sha1Of(torrent);
   const hashed = { ...hashedPathOf(torrent), series: options.series };
+  await openEarlier(peer);
   const earlier = manager.contents.sharedFrom(hashed.path);
   const version = await publisher?.number(hashed, sha1, torrent.manifestHash, earlier);
   const share = { metainfo, manifest, follows, areCopies: options.areCopies, sharedMs: scope.clock.unixMs() };

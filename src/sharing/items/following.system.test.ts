@@ -39,6 +39,37 @@ test('a disk that is unmounted inside a watched folder is not published as delet
   );
 });
 
+for (const watch of [false, true]) {
+  for (const fate of ['returns', 'is replaced']) {
+    test(`a ${watch ? 'watched' : 'shared'} folder has one version after its disk was away at the start, and ${fate}`, async (t) => {
+      const room = new Room(t);
+      const disk = smallDisk(t, '1m');
+      if (!disk) return;
+      const point = room.path('disk');
+      const mount = () => execFileSync('mount', ['--bind', disk.folder, point]);
+      t.after(() => spawnSync('umount', ['--lazy', point]));
+      const write = (name: string) => writeFile(join(point, 'lesson', name), randomBytes(100));
+      await mkdir(point);
+      mount();
+      await mkdir(join(point, 'lesson'));
+      await write('one');
+      let teacher = await room.open('teacher');
+      await teacher.share(join(point, 'lesson'), { watch });
+      await teacher.close();
+      execFileSync('umount', [point]);
+      teacher = await room.open('teacher');
+      if (fate === 'returns') mount();
+      await mkdir(join(point, 'lesson'), { recursive: true });
+      await write('two');
+      if (!watch || fate === 'is replaced') await teacher.share(join(point, 'lesson'), { watch });
+      await waitFor('only the second version', async () => {
+        const [first, ...others] = await teacher.list();
+        return others.length === 0 && first.state === 'seeding' && first.version?.number === 2;
+      });
+    });
+  }
+}
+
 test('a follower keeps its version on a full disk, and updates by itself when there is room', async (t) => {
   const room = new Room(t);
   const disk = smallDisk(t, '300k');

@@ -42,6 +42,7 @@ export interface WritingCalls extends EntryCalls {
   seeding(sha1: string): SeedingRecord;
   saveSeeding(records: ReadonlyMap<string, SeedingRecord>, isDurable: boolean): void;
   replaceTorrent(sha1: string, metainfo: Uint8Array): void;
+  isShare(sha1: string): boolean;
   contentsAt(place: Place): string[];
   /** See `surveyWanted`. */
   survey(sha1: string): FileSurvey;

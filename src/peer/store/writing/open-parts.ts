@@ -1,13 +1,13 @@
 // Opens the parts of a content on the writing thread. A new share and any other content find their files in different
 // ways. After that, both open their store alike.
 
-import { lstatSync } from 'node:fs';
+import { lstatSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { DiskFiles, type DiskFilesOptions, type FileCalls } from '../../disk/disk-files.ts';
-import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-points.ts';
+import { awayDisk, diskGuard, mountAround, mountsOf, unmountedError } from '../../disk/mount-points.ts';
 import type { StateTable } from '../../disk/state-table.ts';
 import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { infoSavedAs } from '../base/content-info.ts';
@@ -78,7 +78,7 @@ function locateShare(opener: Opener, wanted: ContentToOpen, info: ContentInfo): 
       replaces: replaced?.sha1,
     });
     database.saveSharedAs(sha1, areCopies ? 'copies' : 'originals', !info.sent);
-    database.saveMounts(sha1, mountsOf(folder, info.files));
+    database.saveMounts(sha1, mountOfShare(folder, name));
   };
   if (hasOtherRows) database.together(save);
   else saveRow(database, former, save);
@@ -120,13 +120,19 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   });
   const info = infoSavedAs(torrent, name, renamed);
   const isKnown = recorded !== undefined || (isShared && lstat() === undefined);
-  const all = isKnown ? recorded : mountsOf(folder, info.files);
+  const findMounts = () => (isShared ? mountOfShare(folder, name) : mountsOf(folder, info.files));
+  const all = isKnown ? recorded : findMounts();
   if (!isKnown) database.withoutSyncs(() => database.saveMounts(sha1, all!));
   const mounts = isShared ? undefined : all;
   const requireDisks = mounts ? diskGuard(mounts, join(folder, name)) : ignoreDisks;
   saveGivenManifest(database, wanted, info);
   const files = follows || copies ? diskOf(opener, wanted, { follows, copies }) : plain;
   return { info, files, placed, saved, carried: undefined, isBehindLink, mounts, requireDisks };
+}
+
+/** A share still opens without a disk that is mounted inside it, and serves its other files. */
+function mountOfShare(folder: string, name: string): string[] {
+  return mountAround(join(realpathSync(folder), name));
 }
 
 /** Returns the mount points that a content has recorded. @throws {FileError} UNMOUNTED */

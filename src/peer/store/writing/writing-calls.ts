@@ -60,6 +60,7 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     seeding: (sha1) => database.seeding(sha1),
     saveSeeding: (records, isDurable) => write(isDurable, () => database.saveSeeding(records)),
     replaceTorrent: (sha1, metainfo) => database.replaceTorrent(sha1, metainfo),
+    isShare: (sha1) => database.saved(sha1)?.isShared === true,
     contentsAt: ({ folder, savedAs }) => database.savedAs(folder, savedAs),
     keepAsOriginals: (sha1) => database.saveSharedAs(sha1, 'originals'),
     manifestBytes: (sha1) => moved(database.manifest(sha1)),

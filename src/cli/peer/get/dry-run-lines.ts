@@ -1,17 +1,5 @@
-import { type CheckedFile, FILE_VERDICTS } from '../../../peer/store/hashing/check-copy.ts';
+import { type CheckedFile, FILE_VERDICTS, type TorrentFacts } from '../../../sharing/items/get/inspected-torrent.ts';
 import { formatBytes } from '../../terminal/table.ts';
-
-/** What a torrent says, apart from its files. The URLs contain no secrets. */
-export interface TorrentFacts {
-  readonly sha1: string;
-  readonly name: string;
-  readonly size: number;
-  readonly isPrivate: boolean;
-  readonly trackers: readonly string[];
-  readonly webSeeds: readonly string[];
-  /** The paths of its symbolic links, which have no hashes. */
-  readonly links: readonly string[];
-}
 
 const LABEL_COLUMNS = 12;
 const SIZE_COLUMNS = 9;

@@ -13,6 +13,8 @@ guardThreadPool();
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   // These commands print while they make changes, so they must finish.
   if (error.code === 'EPIPE' && ['publish', 'retire'].includes(process.argv[2])) return;
+  // The exit code of `get --dry-run` says whether a copy is whole.
+  if (error.code === 'EPIPE' && process.argv[2] === 'get' && process.argv.includes('--dry-run')) return;
   if (error.code === 'EPIPE') process.exit(EXIT_DONE);
   // A command whose terminal has closed gets SIGHUP too, and must still be able to end cleanly.
   if (error.code === 'EIO' || process.exitCode === EXIT_FAILED) return;

@@ -62,6 +62,7 @@ interface AnnouncingContent extends AnnouncedContent, Pick<PeerContentOptions, '
   readonly state: ContentState;
   readonly isOpening: boolean;
   readonly tiers: readonly (readonly string[])[];
+  readonly areTrackersTyped: boolean;
   readonly candidates: Pick<Candidates, 'busy' | 'areUntried'>;
   readonly search: MetadataFetch | undefined;
   readonly download: Download | undefined;
@@ -78,7 +79,6 @@ export class ContentAnnounces {
   readonly #presence: ContentPresence;
   /** True if the content began without a torrent file. */
   readonly #isFromLink: boolean;
-  readonly #areTrackersTyped: boolean;
   readonly #notBefore: Promise<void> | undefined;
   /** `left` is final. */
   #wanted: 'absent' | 'present' | 'left' = 'absent';
@@ -91,7 +91,6 @@ export class ContentAnnounces {
     this.#sources = sources;
     this.#presence = new ContentPresence(content, sources, content.scope);
     this.#isFromLink = options.metainfo === undefined;
-    this.#areTrackersTyped = options.areTrackersTyped ?? false;
     this.#notBefore = options.announcedAfter;
     if (options.neighbours?.length) this.#neighbours = this.#relyOn(options.neighbours);
   }
@@ -180,7 +179,7 @@ export class ContentAnnounces {
     }
     const turn = content.state === 'seeding' ? this.#notBefore : undefined;
     this.#presence.setPresent(
-      { tiers: content.tiers, areTyped: this.#areTrackersTyped, turn },
+      { tiers: content.tiers, areTyped: content.areTrackersTyped, turn },
       {
         peers: (peers, { kind }) => {
           if (kind !== 'tracker' && this.#neighbours?.areEnough) this.#neighbours.keepInReserve(peers);

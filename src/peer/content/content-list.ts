@@ -25,7 +25,8 @@ const RESTORED_TOGETHER = 64;
  * meanwhile.
  */
 const ANNOUNCED_TOGETHER = 50;
-const BETWEEN_ANNOUNCES_MS = 100;
+/** The next ones follow as soon as the trackers have caught up, and at the latest after the longest pause. */
+const BETWEEN_ANNOUNCES_MS = { shortest: 5, longest: 100 };
 
 /** The user's decision about files that are in the way of a content. */
 export interface ResumeOptions {
@@ -105,10 +106,9 @@ export class ContentList {
     const restored = Promise.withResolvers<void>();
     let announcedAfter = restored.promise;
     let count = 0;
-    const pause = () => new Promise<void>((resolve) => this.#scope.after(BETWEEN_ANNOUNCES_MS, resolve).unref());
     const startNext = async () => {
       for (const options of all) {
-        if (++count % ANNOUNCED_TOGETHER === 0) announcedAfter = announcedAfter.then(pause);
+        if (++count % ANNOUNCED_TOGETHER === 0) announcedAfter = announcedAfter.then(() => this.#pauseAnnounces());
         const sha1 = formatInfoHash(options.infoHash);
         const { publisher, preview, isPaused } = savedJobs.get(sha1) ?? {};
         const resumed = { ...options, announcedAfter, publisher };
@@ -324,6 +324,14 @@ export class ContentList {
    */
   async close(): Promise<void> {
     await Promise.all([this.#scope.close(), ...this.all.map((content) => content.close())]);
+  }
+
+  async #pauseAnnounces(): Promise<void> {
+    const { shortest, longest } = BETWEEN_ANNOUNCES_MS;
+    for (let ms = 0; ms < longest; ms += shortest) {
+      await new Promise<void>((resolve) => this.#scope.after(shortest, resolve).unref());
+      if (!this.#sources.trackers?.isBusy) return;
+    }
   }
 
   async #remove(sha1: string, deletesFiles: boolean): Promise<void> {

@@ -68,7 +68,7 @@ async function hasAllPieces(
   info: ContentInfo,
   signal: AbortSignal,
 ): Promise<boolean> {
-  await using files = storage.readOnly(folder, info);
+  const files = storage.readOnly(folder, info);
   let next = 0;
   let areRight = true;
   const checkNext = async () => {
@@ -79,5 +79,6 @@ async function hasAllPieces(
     }
   };
   await Promise.all(Array.from({ length: CHECKS_UNDER_WAY }, checkNext));
+  await files.close();
   return areRight;
 }

@@ -107,6 +107,8 @@ it('a restart takes one call and no write for each unchanged content', async (t)
   await waitFor('all to seed', () => second.contents.all.filter(({ state }) => state === 'seeding').length === COUNT);
   const names = calls.mock.calls.map(({ arguments: [name] }) => name);
   assert.deepEqual(names.sort(), ['contents', 'entries', ...Array(COUNT).fill('open')]);
+  assert.deepEqual([written(), statSync(join(data, 'peer.db-wal')).size], [before, 0]);
+  // The stop saves their time spent seeding.
   await second.close();
-  assert.equal(written(), before);
+  assert.equal(calls.mock.calls.filter(({ arguments: [name] }) => name === 'saveSeeding').length, 1);
 });

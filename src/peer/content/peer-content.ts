@@ -265,6 +265,10 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     return this.#metainfo?.trackers ?? (this.#options.trackers ?? []).map((url) => [url]);
   }
 
+  get areTrackersTyped(): boolean {
+    return this.#options.areTrackersTyped ?? false;
+  }
+
   /** Undefined until the metadata is known. */
   get download(): Download | undefined {
     return this.#download;

@@ -145,7 +145,9 @@ export async function fromFile(path: string): Promise<WantedContent> {
  * @param called the file's name in error messages
  * @throws {WantedError} NOT_A_TORRENT
  */
-export function wantedTorrent(metainfo: Uint8Array, called: string): WantedContent {
+export function wantedTorrent(bytes: Uint8Array, called: string): WantedContent {
+  // A small Buffer is a view of Node's pool, and a content would keep all 64 KiB of that for as long as it seeds.
+  const metainfo = bytes.buffer.byteLength > 2 * bytes.length ? new Uint8Array(bytes) : bytes;
   try {
     const { info, trackers } = readMetainfo(metainfo);
     const { infoHash, name } = info;

@@ -163,12 +163,12 @@ export class Storage {
   }
 
   /** Opens files that belong to no content, to hash their pieces. @param info with their paths on this disk */
-  readOnly(folder: string, info: ContentInfo): AsyncDisposable & { check(piece: number): Promise<boolean> } {
+  readOnly(folder: string, info: ContentInfo): { check(piece: number): Promise<boolean>; close(): Promise<void> } {
     const sha1 = formatInfoHash(info.infoHash);
     const scope = this.#scope.child();
     const hashing = new PieceHashing(scope);
     hashing.open({ sha1, folder, info });
-    return { check: (piece) => hashing.check(sha1, piece), [Symbol.asyncDispose]: () => scope.close() };
+    return { check: (piece) => hashing.check(sha1, piece), close: () => scope.close() };
   }
 
   /** Takes note that the user has shared a download, so that its removal leaves the files. */

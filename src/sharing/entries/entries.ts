@@ -162,6 +162,19 @@ export class Entries implements ContentOwner {
     this.#write();
   }
 
+  /**
+   * Frees the entry of a place, if nothing is left of it. A feed uses ever new places, and would keep them all in memory.
+   * Call it only if no command can be working on that place.
+   */
+  forgetIfUnused({ folder, savedAs }: Place): void {
+    const byName = this.#placed.get(folder);
+    const entry = byName?.get(savedAs);
+    if (!byName || !entry?.isEmpty || entry.saved) return;
+    this.#byId.delete(entry.id);
+    byName.delete(savedAs);
+    if (byName.size === 0) this.#placed.delete(folder);
+  }
+
   // ---- `ContentOwner`: called by the list of contents ----
 
   contentChanged(sha1: string): void {

@@ -157,6 +157,7 @@ export class Releases {
     const path = content?.savedAs && join(content.folder, content.savedAs);
     const kept = planned.length === 0 && path && existsSync(path) ? [path] : planned;
     if (content) await this.#placement.tidy(content, job.record.folder);
+    if (content?.place && kept.length === 0) this.#parts.entries.forgetIfUnused(content.place);
     this.#torrents.removedByFeed(torrent, kept);
     return kept;
   }

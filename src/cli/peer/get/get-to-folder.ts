@@ -28,6 +28,9 @@ import { checkTargetFolder } from './target-folder.ts';
 import { serveWaiting, tellOthersHow, UrlReporter } from './url-reporter.ts';
 import { waitForTurn } from './wait-for-turn.ts';
 
+/** Each request under way has a connection, and reads the events of all the others. */
+const ADDED_TOGETHER = 64;
+
 type GetRequest = LocalGetOptions & { readonly text: string };
 
 /** `get`, except for `-o -`. */
@@ -45,7 +48,7 @@ export async function getToFolder(
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
     const { addInBackground } = await import('./get-in-background.ts');
     await withBackgroundPeer(options, peerSettings(command, null, 'given'), (peer, view) =>
-      forEach(wanted, view, async (text) => await addInBackground(peer, text, optionsFor(text), view)),
+      forEach(wanted, view, async (text) => await addInBackground(peer, text, optionsFor(text), view), ADDED_TOGETHER),
     );
     return;
   }
@@ -145,9 +148,14 @@ function allSeeded(peer: LocalPeer, view: TransferView): Promise<void> {
 }
 
 /** @throws as `allOrReport` */
-function forEach(wanted: readonly string[], view: TransferView, get: (text: string) => Promise<void>): Promise<void> {
+function forEach(
+  wanted: readonly string[],
+  view: TransferView,
+  get: (text: string) => Promise<void>,
+  together?: number,
+): Promise<void> {
   const jobs = wanted.map((text) => () => get(text));
-  return allOrReport(jobs, (error) => tellFailure(error, view));
+  return allOrReport(jobs, (error) => tellFailure(error, view), together);
 }
 
 async function getOne(

@@ -25,6 +25,7 @@ import { stateWord } from '../view/transfer-lines.ts';
 import { feedLines } from './feed-lines.ts';
 import { dataOfPeer } from './peer-data.ts';
 import { stillPaused } from './still-paused.ts';
+import { pausedTrackerLines } from './tracker-lines.ts';
 import { runningPeerCommand } from './with-running-peer.ts';
 
 /** A content of the background peer, or of a command in a terminal. */
@@ -116,6 +117,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
     ...contents.flatMap((content) => (isGone(content) ? [] : (takenReport(content)?.line ?? []))),
     ...contents.filter(isStopped).map((content) => stillPaused(content).message),
     ...contents.flatMap(({ trackerError }) => trackerError ?? []),
+    ...contents.flatMap(pausedTrackerLines),
   ]);
   if (all.length > 0 && problems.size > 0) printLine();
   for (const problem of problems) printLine(problem);

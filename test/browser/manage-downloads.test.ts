@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
@@ -60,6 +60,72 @@ test('a user can look inside a folder, choose files and a folder, and change the
     });
   });
   await stage.assertSame('course', 'daemon-downloads/school/course');
+});
+
+test('looking inside an item leaves nothing behind, however the user leaves', { skip: browserMissing }, async (t) => {
+  const stage = await Stage.open(t, cluster.network);
+  await stage.write('album/song', 30_000);
+  await stage.share(stage.path('album'));
+  const daemon = await PeerDaemon.start(stage, 'daemon');
+  const browse = `${daemon.url}contents?search=album`;
+  await browser.visit(browse, {}, async (page) => {
+    const files = page.getByRole('heading', { name: 'Nothing is downloaded yet' });
+    const goHome = () => page.getByRole('navigation').getByRole('link', { name: 'Home' }).click();
+    const look = async () => {
+      await page.goto(browse);
+      await page.getByRole('button', { name: 'Look inside album' }).click();
+      await files.waitFor();
+    };
+    const reloadAndGoHome = async () => {
+      await page.reload();
+      await files.waitFor();
+      await goHome();
+    };
+    for (const leave of [goHome, () => page.goBack(), () => page.goto('about:blank'), reloadAndGoHome]) {
+      await look();
+      await leave();
+      await waitFor('an empty list', async () => (await daemon.contents()).length === 0);
+    }
+    await look();
+    await page.getByRole('button', { name: /^Download \d/ }).click();
+    await page.getByText('Sharing', { exact: true }).waitFor();
+    await Promise.all([page.waitForResponse(/\/preview$/), goHome()]);
+    assert.equal((await daemon.contents()).length, 1);
+  });
+});
+
+test('a bad torrent file is named, and the good ones beside it are shown as added', {
+  skip: browserMissing,
+}, async (t) => {
+  const stage = await Stage.open(t, cluster.network);
+  await stage.write('good', 1_000);
+  const [{ torrent }] = (await stage.share(stage.path('good'))).shared;
+  const daemon = await PeerDaemon.start(stage, 'daemon');
+  const fileOf = (name: string, buffer: Buffer) => ({ name, mimeType: 'application/x-bittorrent', buffer });
+  const good = fileOf('good.torrent', readFileSync(torrent));
+  await browser.visit(daemon.url, { badInput: true, refusals: true }, async (page) => {
+    await page.getByRole('button', { name: 'Add a download' }).click();
+    const dialog = page.getByRole('dialog');
+    const input = dialog.getByLabel('Torrent files');
+    await input.setInputFiles([
+      fileOf('bad.torrent', Buffer.from('<html>')),
+      good,
+      fileOf('empty.torrent', Buffer.of()),
+    ]);
+    for (const line of ['bad.torrent was not added', 'good.torrent was added', 'empty.torrent was not added']) {
+      await dialog.getByText(line).waitFor();
+    }
+    assert.doesNotMatch(await dialog.innerText(), /body/);
+    assert.equal(await dialog.getByRole('textbox').getAttribute('aria-invalid'), null);
+    await assertAccessibleIn(page, VIEWS);
+
+    await page.route('**/api/v1/torrents*', async (route) => {
+      const [known] = await daemon.contents();
+      await route.fulfill({ status: 201, json: { ...known, warnings: ['it has 2 new trackers'] } });
+    });
+    await input.setInputFiles([good]);
+    await page.getByRole('log').getByText('it has 2 new trackers').waitFor();
+  });
 });
 
 test('a user can sort and select downloads, and delete them with their files', { skip: browserMissing }, async (t) => {

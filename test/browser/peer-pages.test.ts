@@ -259,14 +259,17 @@ test('the page says when the peer is gone or was stopped there, and continues wh
 test('the page can set rate limits, and shows a chart of the received data', { skip: browserMissing }, async () => {
   await browser.visit(`${commonDaemon.url}transfer`, {}, async (page) => {
     await page.getByRole('img', { name: /^Bytes per second\. Downloaded: now 0 B\/s/ }).waitFor();
+    await page.getByRole('link', { name: 'Change limits' }).click();
     const field = page.getByLabel('Download limit (MiB/s)');
     await field.fill('much');
     await page.getByText('Enter a number of MiB per second').waitFor();
     await field.fill('1.5');
     // The message disappears after a few seconds, so let the page itself look for it.
-    const applied = waitOnPage(page, "document.querySelector('[role=log]').textContent.includes('Limits applied')");
-    await page.getByRole('button', { name: 'Apply' }).click();
+    const applied = waitOnPage(page, "document.querySelector('[role=log]').textContent.includes('Limits saved')");
+    await field.press('Enter');
     await applied;
+    await page.goBack();
+    await page.getByText('Download: 1.5 MiB/s').waitFor();
     await assertAccessible(page);
   });
   const reply = await fetch(`${commonDaemon.url}api/v1/peer`);

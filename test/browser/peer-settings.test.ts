@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessible, assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
@@ -13,7 +14,7 @@ const see = (page: Page, text: string | RegExp) => page.getByText(text).waitFor(
 async function setNames(page: Page, name: string, labels: string): Promise<void> {
   await page.getByRole('textbox', { name: 'Name' }).fill(name);
   await page.getByRole('textbox', { name: 'Labels' }).fill(labels);
-  await press(page, 'Save');
+  await page.getByRole('textbox', { name: 'Labels' }).press('Enter');
 }
 
 test('a room can be set up on the pages alone', { skip: browserMissing }, async (t) => {
@@ -106,13 +107,48 @@ test('a room can be set up on the pages alone', { skip: browserMissing }, async 
     });
   });
 
-  await t.test('the page names the options that overrule it', async () => {
+  await t.test('the page names the option that overrules the key', async () => {
     await restartPupil('--label', 'lab', '--key-file', keyFile);
     await browser.visit(`${pupil.url}settings`, {}, async (page) => {
-      await see(page, 'started with --label');
       await see(page, 'started with --key-file');
-      assert.equal(await page.getByRole('textbox', { name: 'Labels', disabled: true }).inputValue(), 'lab');
+      assert.equal(await page.getByRole('textbox', { name: 'Labels', disabled: false }).inputValue(), 'lab');
       assert.equal(await page.getByRole('button', { name: /key/ }).count(), 0);
     });
+  });
+});
+
+test('an open page shows the settings in force, and saves only what the user has typed', {
+  skip: browserMissing,
+}, async (t) => {
+  const stage = await Stage.open(t);
+  await using browser = await TestBrowser.start();
+  const daemon = await PeerDaemon.start(stage, 'data', '--seed-time', '90m');
+  const status = async () => await (await fetch(`${daemon.url}api/v1/peer`)).json();
+  await browser.visit(`${daemon.url}settings`, { badInput: true }, async (page) => {
+    const field = (name: string) => page.getByRole('textbox', { name });
+    const enter = async (name: string, text: string) => {
+      await field(name).fill(text);
+      await field(name).press('Enter');
+    };
+    assert.equal(await field('Stop seeding after').inputValue(), '1.5');
+    await field('Download limit').fill('2');
+    const headers = { 'content-type': 'application/json' };
+    await fetch(`${daemon.url}api/v1/rates`, { method: 'PUT', headers, body: JSON.stringify({ upload: 2 ** 20 }) });
+    await waitFor('the limit from elsewhere', async () => (await field('Upload limit').inputValue()) === '1');
+    await enter('Stop seeding after', '0');
+    await see(page, 'Limits saved');
+    const { rates, settings, port } = await status();
+    assert.deepEqual([rates, settings.seedSeconds], [{ upload: 2 ** 20, download: 2 ** 21 }, 0]);
+
+    await see(page, `listens on port ${port} now`);
+    await enter('Port for other peers', String(daemon.apiPort));
+    await see(page, `port ${daemon.apiPort} is already in use`);
+    await field('Port for other peers').fill(String(port));
+    await enter('Download folder', stage.path('films'));
+    await see(page, 'from the next start on');
+    await assertAccessibleIn(page, [
+      { colorScheme: 'dark', width: 1_280 },
+      { colorScheme: 'light', width: 390 },
+    ]);
   });
 });

@@ -118,7 +118,7 @@ test('a peer keeps its labels, folders and key when it is stopped and started ag
   assert.deepEqual([third.labels, third.key], [[], null]);
 });
 
-test('only `peer --background` leaves options or a key for later commands, and only a key that was typed', async (t) => {
+test('only `peer --background` leaves a key for later commands, and only one that was typed', async (t) => {
   // Before the hook of the stage, which deletes the peer's folder.
   t.after(() => run(['stop']));
   const stage = await Stage.open(t);
@@ -140,7 +140,7 @@ test('only `peer --background` leaves options or a key for later commands, and o
   await run(['stop']);
 
   await run(['send', stage.path('task'), '--to', 'all', '--background', '--key-file', keyFile, ...stage.args]);
-  assert.deepEqual((await run(['status', '--peer-only'])).peer.labels, []);
+  assert.deepEqual((await run(['status', '--peer-only'])).peer.labels, ['room-7']);
   assert.equal((await run(['key'])).key, null);
   // The peer runs already, and the key is saved all the same.
   const saved = await run(['peer', '--background', '--key-file', keyFile]);

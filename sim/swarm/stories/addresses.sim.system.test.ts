@@ -103,7 +103,7 @@ simulate(
     await send(tile);
     other.machine.moveTo(address);
     await other.start();
-    await teacher.call((_, { settings }) => settings.setNames({ name: 'desk' }));
+    await teacher.call((_, { settings }) => settings.change({ name: 'desk' }));
     await teacher.call((peer) => peer.send('/marks', [address], { keepOthers: true }));
     await anna.start();
     await lab.until('both deliveries', () => teacher.contents[0].delivery.done === 2);

@@ -114,7 +114,7 @@ for (const options of [{}, { key: null }]) {
     await handOut();
     lab.write(anna, `${COPY}/sheet`, 200_000);
     await anna.call(async (peer, service) => {
-      service.setRates({ upload: 1_000 });
+      await service.setRates({ upload: 1_000 });
       await peer.send(COPY, ['teacher'], { keepEdits: true });
     });
     if ('key' in options) await exam.accept(teacher);
@@ -219,7 +219,7 @@ simulate(
   'what a colleague sends to the whole group is corrected in place, whatever this user hands out',
   async (lab) => {
     const { teacher, anna, handOut, text } = await lesson(lab);
-    await teacher.call((_, { settings }) => settings.setNames({ labels: ['room'] }));
+    await teacher.call((_, { settings }) => settings.change({ labels: ['room'] }));
     for (const words of ['first', 'second']) {
       lab.write(anna, '/home/plan', words);
       await anna.call((peer) => peer.send('/home/plan', ['room'], { keepEdits: true }));

@@ -171,7 +171,7 @@ nightly(
     await deliver('16', 'old', 'late');
     await deliver('17', 'new', 'cleo');
     await deliver('17', 'corrected', 'cleo', false);
-    await cleo.call((_, service) => service.settings.setNames({ labels: ['late'] }));
+    await cleo.call((_, service) => service.settings.change({ labels: ['late'] }));
     await lab.until('the refusal', () => /later update/.test(appsOf(sender)[0].delivery.missing[0]?.reason));
     assert.deepEqual(copies(cleo), ['corrected']);
   },

@@ -34,7 +34,7 @@ simulate('a correction does not go to the next machine that has an address', asy
   const { anna, send, preview } = await room(lab);
   const { host } = anna.machine;
   const { id } = await send(host);
-  await anna.call((_, service) => service.settings.setNames({ name: 'annie' }));
+  await anna.call((_, service) => service.settings.change({ name: 'annie' }));
   assert.equal((await preview({ correct: id })).machines[0].state, 'present');
   await anna.stop();
   const ben = lab.install('ben');
@@ -59,7 +59,7 @@ simulate('a sender with a new name adds a machine to its earlier delivery', asyn
   const { teacher, anna, send, preview } = await room(lab);
   await anna.stop();
   await send('anna');
-  await teacher.call((_, service) => service.settings.setNames({ name: 'desk' }));
+  await teacher.call((_, service) => service.settings.change({ name: 'desk' }));
   assert.deepEqual((await preview({ path, to: ['guest'] })).dropped, []);
   await teacher.call((peer) => peer.send(path, ['guest'], { keepEdits: true, keepOthers: true }));
   await anna.start();

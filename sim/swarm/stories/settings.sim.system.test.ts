@@ -7,7 +7,7 @@ import { simulate } from './simulate.ts';
 
 const [KEY, OTHER_KEY] = ['one', 'two'].map((text) => createSecretKey(hash('sha256', text, 'buffer')));
 
-const setNames = (program, names) => program.call((_, { settings }) => settings.setNames(names));
+const setNames = (program, names) => program.call((_, { settings }) => settings.change(names));
 async function setKey(key, ...programs) {
   for (const each of programs) await each.call((_, { settings }) => settings.setKey(key, settings.status.fingerprint));
 }

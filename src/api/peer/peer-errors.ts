@@ -6,6 +6,8 @@ const REFUSED: Readonly<Record<string, number>> = {
   BAD_REQUEST: 400,
   BAD_NAME: 400,
   BAD_LABEL: 400,
+  BAD_PORT: 400,
+  BAD_FOLDER: 400,
   INCOMPLETE: 400,
   NOT_ALLOWED: 403,
   NOT_FOUND: 404,

@@ -6,6 +6,7 @@ import type { FastifyPluginAsyncZod, ZodTypeProvider } from 'fastify-type-provid
 import { z } from 'zod';
 import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
 import { pathOf } from '../../sharing/base/listed-entries.ts';
+import type { ContentStatus } from '../../sharing/base/peer-control.ts';
 import { isDigestPath } from '../../sharing/items/get/digest-text.ts';
 import { isTorrentPath, isWebUrl } from '../../sharing/items/get/torrent-path.ts';
 import type { LocalContent } from '../../sharing/items/local-content.ts';
@@ -84,10 +85,8 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
         // A web server may be slow to send a torrent or a list. Those requests have their own limits.
         if (isWebUrl(text)) reply.raw.setTimeout(0);
         const download = await peer.get(what, { ...options, ...how }).catch(refuse);
-        const { warnings } = download;
         const status = await peer.status(awaitedId(download, options.follow));
-        const added = { ...status, ...(warnings.length > 0 && { warnings: [...warnings] }) };
-        return reply.status(201).send(added);
+        return reply.status(201).send(withWarnings(status, download.warnings));
       },
     });
 
@@ -103,16 +102,16 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
           operationId: 'addTorrent',
           summary: `Download the content of a torrent file, sent as the body with the type ${TORRENT_TYPES.join(' or ')}`,
           querystring: AddTorrentQuerySchema,
-          response: { 201: PeerContentSchema, 400: ErrorSchema, 403: ErrorSchema, 422: ErrorSchema },
+          response: { 201: AddedContentSchema, 400: ErrorSchema, 403: ErrorSchema, 422: ErrorSchema },
         },
         handler: async (request, reply) => {
           const { body, query } = request;
           const folder = await targetOf(query.folder, request);
           if (!Buffer.isBuffer(body)) throw new ApiError(400, 'BAD_REQUEST', 'the body must be a torrent file');
-          const { sha1 } = await peer
+          const { sha1, warnings } = await peer
             .get({ bytes: body, called: 'the request body' }, { ...query, folder })
             .catch(refuse);
-          return reply.status(201).send(await peer.status(sha1));
+          return reply.status(201).send(withWarnings(await peer.status(sha1), warnings));
         },
       });
     });
@@ -141,6 +140,21 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       },
       handler: async ({ params: { sha1 }, query: { deleteFiles, planId } }, reply) => {
         await peer.remove(sha1, { deleteFiles, planId }).catch(refuse);
+        return reply.status(204).send();
+      },
+    });
+
+    app.route({
+      method: 'DELETE',
+      url: '/api/v1/contents/:sha1/preview',
+      schema: {
+        operationId: 'dropPreview',
+        summary: 'Remove a content that was added with `preview`, unless its download has begun',
+        params: ContentParamsSchema,
+        response: { 204: z.void(), 403: ErrorSchema },
+      },
+      handler: async ({ params: { sha1 } }, reply) => {
+        if (service.isPreview(sha1)) await peer.remove(sha1).catch(refuse);
         return reply.status(204).send();
       },
     });
@@ -202,16 +216,20 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       url: '/api/v1/rates',
       schema: {
         operationId: 'setRates',
-        summary: 'Set the rate limits for all contents together, until the peer exits; omitted limits do not change',
+        summary: 'Save and use the rate limits for all contents together; omitted limits do not change',
         body: RatesChangeSchema,
-        response: { 200: RatesSchema, 400: ErrorSchema },
+        response: { 200: RatesSchema, 400: ErrorSchema, 422: ErrorSchema },
       },
       handler: async ({ body }) => {
-        service.setRates(body);
+        await service.setRates(body).catch(refuse);
         return service.status.rates;
       },
     });
   };
+}
+
+function withWarnings(status: ContentStatus, warnings: readonly string[]): ContentStatus & { warnings?: string[] } {
+  return { ...status, ...(warnings.length > 0 && { warnings: [...warnings] }) };
 }
 
 /**

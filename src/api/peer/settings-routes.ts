@@ -1,19 +1,37 @@
-// Routes that change the name, the labels and the key for sending. A key only ever goes in: no route returns one.
+// Routes that change the settings and the key for sending. A key only ever goes in: no route returns one.
 
+import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { type MemberKey, parseMemberKey } from '../../cluster/transport/member-key.ts';
 import { decodeUserText, UserTextError } from '../../runtime/files/user-text.ts';
 import { PeerError } from '../../sharing/base/peer-error.ts';
 import type { PeerService } from '../../sharing/items/service/peer-service.ts';
 import { ErrorSchema } from '../schemas.ts';
+import { isOwnUser } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
-import { KeyChangeSchema, NamesChangeSchema, PeerStatusSchema } from './peer-schemas.ts';
+import { KeyChangeSchema, NamesChangeSchema, PeerStatusSchema, SettingsChangeSchema } from './peer-schemas.ts';
 
 const response = { 200: PeerStatusSchema, 400: ErrorSchema, 409: ErrorSchema, 422: ErrorSchema };
 
 export function settingsRoutes(service: PeerService): FastifyPluginAsyncZod {
   const statusAfter = (change: () => Promise<void>) => Promise.try(change).then(() => service.status, refuse);
   return async (app) => {
+    app.route({
+      method: 'PATCH',
+      url: '/api/v1/peer/settings',
+      schema: {
+        operationId: 'changeSettings',
+        summary:
+          'Save and use other settings; omitted ones do not change. `port` and `downloads` wait for the next start',
+        body: SettingsChangeSchema,
+        response: { ...response, 403: ErrorSchema },
+      },
+      handler: async (request) => {
+        if (request.body.downloads !== undefined) await requireFreeFolders(service, request);
+        return await statusAfter(() => service.settings.change(request.body));
+      },
+    });
+
     app.route({
       method: 'PATCH',
       url: '/api/v1/peer/machine',
@@ -23,7 +41,7 @@ export function settingsRoutes(service: PeerService): FastifyPluginAsyncZod {
         body: NamesChangeSchema,
         response,
       },
-      handler: ({ body }) => statusAfter(() => service.settings.setNames(body)),
+      handler: ({ body }) => statusAfter(() => service.settings.change(body)),
     });
 
     app.route({
@@ -39,6 +57,15 @@ export function settingsRoutes(service: PeerService): FastifyPluginAsyncZod {
         statusAfter(() => service.settings.setKey(file === null ? null : keyIn(file), replaces)),
     });
   };
+}
+
+/** Whoever chooses the download folder can read and write there. @throws {PeerError} NOT_ALLOWED */
+async function requireFreeFolders(service: PeerService, request: FastifyRequest): Promise<void> {
+  if (service.status.shareFolder !== null) {
+    throw new PeerError('NOT_ALLOWED', 'this peer is confined to its folders; only whoever starts it can change them');
+  }
+  if (await isOwnUser(request)) return;
+  throw new PeerError('NOT_ALLOWED', "only the peer's own user can change this folder, on the peer's machine");
 }
 
 /** @throws {PeerError} NOT_A_KEY, because BAD_KEY means that the saved key is damaged */

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { MAX_SAMPLES } from '../../sharing/base/limits.ts';
+import { HIGHEST_PORT, SETTING_NAMES } from '../../sharing/base/settings.ts';
 import { bytes } from './field-schemas.ts';
 import { CodesSchema } from './send/code-schemas.ts';
 
@@ -13,19 +14,40 @@ const rate = bytes.nullable().meta({ description: 'Bytes per second for all cont
 export const RatesSchema = z.object({ upload: rate, download: rate }).meta({ id: 'Rates' });
 /** Lowest limit, bytes per second. With a lower one, connections would time out. */
 export const MIN_RATE = 1024;
-const newRate = z.number().min(MIN_RATE).nullable().optional();
-export const RatesChangeSchema = z.strictObject({ upload: newRate, download: newRate });
+const newRate = z
+  .number()
+  .min(0)
+  .refine((value) => value === 0 || value >= MIN_RATE, `must be at least ${MIN_RATE}, or 0 for no limit`)
+  .meta({ description: `Bytes per second: at least ${MIN_RATE}, or 0 for no limit` });
+export const RatesChangeSchema = z.strictObject({ upload: newRate.nullish(), download: newRate.nullish() });
 
 const fingerprint = z.string().regex(/^[0-9a-f]{8}$/);
-const overruledBy = z.string().nullable().meta({
-  description: 'The option or variable that overrules what is saved; null if the setting can be changed',
+const port = z.int().min(0).max(HIGHEST_PORT).meta({
+  description: 'Port for other peers from the next start on; 0 picks a free one at each start',
+});
+const downloads = z.string().max(4_096).nullable().meta({
+  description: "Default download folder from the next start on; null for the user's usual folders",
+});
+const seedRatio = z.number().min(0).meta({
+  description: 'An item without limits of its own stops seeding at this ratio; 0 for no limit',
+});
+const seedSeconds = z.int().min(0).meta({
+  description: 'An item without limits of its own stops seeding after this long; 0 for no limit',
 });
 const SettingsSchema = z.object({
+  port,
+  downloads,
+  seedRatio,
+  seedSeconds,
+  configured: z.array(z.enum(SETTING_NAMES)).meta({
+    description: "The settings that each start takes from a configuration file, a variable or the service's definition",
+  }),
   hostName: z.string().meta({ description: 'The name of the machine, unless the user has chosen one' }),
   fingerprint: fingerprint.nullable().meta({ description: 'Of the key for sending; null without one' }),
   keyFile: z.string().meta({ description: 'Where a key is saved' }),
-  labelsOverruledBy: overruledBy,
-  keyOverruledBy: overruledBy,
+  keyOverruledBy: z.string().nullable().meta({
+    description: 'The option or variable that overrules the saved key; null if the key can be changed',
+  }),
 });
 export type PeerSettingsView = z.infer<typeof SettingsSchema>;
 
@@ -35,6 +57,16 @@ export const NamesChangeSchema = z.strictObject({
   name: target.nullable().optional().meta({ description: 'null returns to the host name' }),
   labels: z.array(target).max(1_000).optional(),
 });
+
+export const SettingsChangeSchema = NamesChangeSchema.extend({
+  port: port.optional(),
+  downloads: downloads.optional(),
+  uploadRate: newRate.optional(),
+  downloadRate: newRate.optional(),
+  seedRatio: seedRatio.optional(),
+  seedSeconds: seedSeconds.optional(),
+});
+export type SettingsChangeView = z.infer<typeof SettingsChangeSchema>;
 
 export const KeyChangeSchema = z.strictObject({
   file: z.base64().max(8_192).nullable().meta({ description: 'The bytes of a key file; null removes the key' }),

@@ -33,7 +33,7 @@ const KIB = 1_024;
 /** Admits 1kB, which rounds to 1 KiB. */
 const LEAST_RATE_BYTES = 1_000;
 const RATE_ADVICE =
-  'Give a whole number of at least 1 for KiB per second, or a rate from 1K up, such as 500K, 1.5M or 80Mbit.';
+  'Give a whole number for KiB per second, or a rate from 1K up, such as 500K, 1.5M or 80Mbit. 0 means no limit.';
 
 /**
  * TCP port for members on different machines. It is fixed so that firewalls can be configured for it. It lies below the default
@@ -149,7 +149,7 @@ const RATE_UNITS: ReadonlyMap<string, number> = new Map(
 
 /**
  * Parses a rate such as `500`, `10M`, `1.5 MiB/s` or `80Mbit`. A number alone means KiB per second.
- * @returns whole KiB per second, because the result is saved and parsed again
+ * @returns whole KiB per second, because the result is passed on and parsed again; 0 for no limit
  */
 export function kibPerSecond(value: string): number {
   const text = /^\d+$/.test(value) ? `${value}K` : value.trim().replace(/bps$/, 'bit');
@@ -163,6 +163,7 @@ export function kibPerSecond(value: string): number {
     );
   }
   const bytes = Number(amount) * unitBytes;
+  if (bytes === 0) return 0;
   const kib = Math.round(bytes / KIB);
   if (bytes < LEAST_RATE_BYTES || !Number.isSafeInteger(kib)) throw new InvalidArgumentError(RATE_ADVICE);
   return kib;

@@ -24,6 +24,7 @@ function configured(line: string): NodeJS.ProcessEnv {
 
 test('a rate has a unit, or means KiB per second', () => {
   const spellings: [number, string[]][] = [
+    [0, ['0', '0M', '0.0 MiB/s']],
     [1, ['1', '1K', '1kB', '8kbit']],
     [500, ['500', '0500', '500k', '500KiB']],
     [1_536, ['1.5M', '1.5 MiB/s']],
@@ -41,7 +42,7 @@ test('a rate that is unclear or out of range is refused with advice', () => {
   for (const text of ['10Mb', '10mb', '10 Mb/s', '10Mib']) {
     assert.throws(() => kibPerSecond(text), /Write 10M for bytes, or 10Mbit for bits/, text);
   }
-  const outOfRange = ['0', '0M', '0.5K', '1kbit', '-1M', `${'9'.repeat(400)}G`];
+  const outOfRange = ['0.5K', '1kbit', '-1M', `${'9'.repeat(400)}G`];
   for (const text of ['', 'M', '1.5', '1,5M', '1,000K', '1e3', '10X', '10M/h', '9600bps', ...outOfRange]) {
     assert.throws(() => kibPerSecond(text), /such as 500K/, text);
   }

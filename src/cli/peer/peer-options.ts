@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import { chosenSources } from '../../net/source-addresses.ts';
-import { machineFolder, optionsFolder, peerFolder } from '../../sharing/base/data-folder/peer-folder.ts';
-import { savedNames } from '../../sharing/base/data-folder/saved-settings.ts';
+import { machineFolder, peerFolder } from '../../sharing/base/data-folder/peer-folder.ts';
+import { settingsFileOf } from '../../sharing/base/data-folder/settings-file.ts';
 import { DEFAULT_LINK_PORT } from '../../sharing/base/limits.ts';
 import type { OpenPeerOptions } from '../../sharing/items/open-peer.ts';
 import { TRANSPORT_MODES } from '../../sharing/items/transport-modes.ts';
@@ -20,8 +20,8 @@ import { clusterChoice, trackerClientCommand } from '../tracker-client/client-op
 
 /** Help text of `--link-port`. */
 export const LINK_PORT = `TCP port for links, which your firewall must allow; 0 picks a free one (default: ${DEFAULT_LINK_PORT}, or a free one if that is taken)`;
-const RATE = 'per second, such as 500K, 10M (MiB) or 80Mbit; a number alone means KiB (default: none)';
-const BYTES_OF_RATE = 1_024;
+const RATE = 'per second, such as 500K, 10M (MiB) or 80Mbit; a number alone means KiB, and 0 no limit';
+export const BYTES_OF_RATE = 1_024;
 
 /** Creates a command that runs a peer, with the options that all of them have. */
 export function peerRunningCommand(name: string) {
@@ -76,15 +76,15 @@ export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose)
 function clientSettingsOf(options: PeerCommandOptions): OpenPeerOptions['client'] {
   const { host, port, transport, localDiscovery, encryption, compression, uploadRate, downloadRate } = options;
   return {
-    chosenName: savedNames(optionsFolder(options.data)).name,
+    chosenName: settingsFileOf(options.data).readName() ?? undefined,
     host,
     port,
     transport,
     localDiscovery,
     encryption,
     compression,
-    uploadRate: uploadRate && uploadRate * BYTES_OF_RATE,
-    downloadRate: downloadRate && downloadRate * BYTES_OF_RATE,
+    uploadRate: uploadRate ? uploadRate * BYTES_OF_RATE : undefined,
+    downloadRate: downloadRate ? downloadRate * BYTES_OF_RATE : undefined,
   };
 }
 

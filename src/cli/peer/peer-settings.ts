@@ -42,6 +42,7 @@ export function settingArguments(settings: PeerSettings): string[] {
 }
 
 function textOf(value: unknown, option: Option): string {
+  if (option.long === '--seed-time') return `${value}s`;
   if (typeof value === 'object') return formatEndpoint(value as PeerEndpoint);
   return takesPath(option) ? resolve(String(value)) : String(value);
 }

@@ -6,6 +6,8 @@ import { findPeerNote } from '../../api/peer/client/find-peer.ts';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { removeFile } from '../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
+import { settingsFileOf } from '../../sharing/base/data-folder/settings-file.ts';
+import type { Settings } from '../../sharing/base/settings.ts';
 import { CommandError, EXIT_FAILED } from '../command-error.ts';
 import { folderList, machineNames } from '../options/option-values.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
@@ -56,15 +58,27 @@ export function serviceCommand() {
       if (isSystem && account === undefined) {
         command.error('error: a service that starts at boot needs a user; name one with --run-as');
       }
-      const text = manager.define(await planService({ ...options, account }));
-      if (!print) await install(manager, which, isSystem, text, json);
+      // Only the user's own service has the settings file that this command sees.
+      const savesSettings = !print && !isSystem;
+      const { label, downloads, ...others } = options;
+      const text = manager.define(await planService({ ...(savesSettings ? others : options), account }));
+      const settings = savesSettings ? { ...(label && { labels: label }), ...(downloads && { downloads }) } : {};
+      if (!print) await install(manager, { which, isSystem, text, settings, json });
       else if (json) printJson({ event: 'definition', file: manager.file, text });
       else printLines(text);
     });
 }
 
-async function install(manager: ServiceManager, which: WhichPeer, isSystem: boolean, text: string, json: boolean) {
-  const { file, encoding } = manager;
+interface Installation {
+  readonly which: WhichPeer;
+  readonly isSystem: boolean;
+  /** The definition of the service. */
+  readonly text: string;
+  readonly settings: Partial<Settings>;
+  readonly json: boolean;
+}
+
+async function install(manager: ServiceManager, { which, isSystem, text, settings, json }: Installation) {
   refuseForeignFile(manager);
   requireRights(isSystem);
   // Without a service manager, this fails before anything is written.
@@ -75,6 +89,31 @@ async function install(manager: ServiceManager, which: WhichPeer, isSystem: bool
       `your peer is running already (process ${other.pid}); run \`swarmkeeper stop\`, then run this again`,
     );
   }
+  const state = await withSettings(settings, which, () => defineAndStart(manager, which, text));
+  printState('installed', state, isSystem, json);
+  if (json || isSystem) return;
+  const peer = await runningPeer(which);
+  for (const line of peer ? identityLines(peer) : []) printLine(line);
+  if (process.platform !== 'linux') return;
+  printLine('To let it start at boot and continue after you log out, run `loginctl enable-linger`.');
+}
+
+/** Saves the settings before the start, and takes them back if it fails. */
+async function withSettings(settings: Partial<Settings>, which: WhichPeer, start: () => Promise<ServiceState>) {
+  if (Object.keys(settings).length === 0) return await start();
+  const file = settingsFileOf(await dataOfPeer(which));
+  const earlier = file.read();
+  file.change(settings);
+  try {
+    return await start();
+  } catch (error) {
+    file.change(earlier);
+    throw error;
+  }
+}
+
+async function defineAndStart(manager: ServiceManager, which: WhichPeer, text: string): Promise<ServiceState> {
+  const { file, encoding } = manager;
   makeFolder(dirname(file));
   replaceFileSync(file, Buffer.from(encoding === 'utf8' ? text : `\ufeff${text}`, encoding), { isPrivate: false });
   manager.start();
@@ -83,17 +122,9 @@ async function install(manager: ServiceManager, which: WhichPeer, isSystem: bool
     await sleep(LOOK_MS);
     state = await stateOf(manager, which);
   }
-  if (!state.running || !state.url) {
-    const message = `the service is installed, but its peer did not start. To find out why, ${manager.logAdvice}`;
-    throw new CommandError('NOT_STARTED', message);
-  }
-  printState('installed', state, isSystem, json);
-  if (json || isSystem) return;
-  // The service has only the options of this command, which may be fewer than the user's peer had before.
-  const peer = await runningPeer(which);
-  for (const line of peer ? identityLines(peer) : []) printLine(line);
-  if (process.platform !== 'linux') return;
-  printLine('To let it start at boot and continue after you log out, run `loginctl enable-linger`.');
+  if (state.running && state.url) return state;
+  const message = `the service is installed, but its peer did not start. To find out why, ${manager.logAdvice}`;
+  throw new CommandError('NOT_STARTED', message);
 }
 
 function uninstall(manager: ServiceManager, isSystem: boolean, json: boolean): void {

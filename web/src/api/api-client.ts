@@ -2,6 +2,7 @@
 
 import { signal } from '@preact/signals';
 import type { ErrorReply } from '../../../src/api/schemas.ts';
+import { parseReply } from './parse-reply.ts';
 import { token } from './token.ts';
 
 /** Origin of the API after switching to another member, e.g. `http://192.0.2.7:6969`. '' means the origin of the page. */
@@ -97,11 +98,14 @@ async function request(method: string, path: string, options: RequestOptions): P
   }
   if (!reply.ok) throw await failureOf(reply);
   const text = await reply.text();
-  return text === '' ? undefined : JSON.parse(text);
+  return text === '' ? undefined : parseReply(text);
 }
 
 async function failureOf(reply: Response): Promise<ApiFailure> {
-  const told: ErrorReply | undefined = await reply.json().catch(() => undefined);
+  const told: ErrorReply | undefined = await reply
+    .text()
+    .then(parseReply)
+    .catch(() => undefined);
   const { code = 'ERROR', message = `the server replied with status ${reply.status}` } = told?.error ?? {};
   return new ApiFailure(reply.status, code, message);
 }

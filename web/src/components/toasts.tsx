@@ -2,7 +2,8 @@ import { signal } from '@preact/signals';
 import { IconButton } from './button.tsx';
 import { Icon } from './icon.tsx';
 
-type ToastTone = 'ok' | 'danger';
+type ToastTone = 'ok' | 'info' | 'danger';
+const ICONS = { ok: 'check', info: 'info', danger: 'error' } as const;
 
 interface Toast {
   readonly id: number;
@@ -12,13 +13,13 @@ interface Toast {
 
 /** More toasts would cover the page, so the oldest is removed. */
 const MAX_TOASTS = 4;
-/** How long a success message stays. Errors stay until the user closes them. */
+/** How long a success message stays. Other messages stay until the user closes them. */
 const OK_MS = 5_000;
 
 const toasts = signal<readonly Toast[]>([]);
 let lastId = 0;
 
-/** Shows a short message: briefly after a success, or until the user closes it after an error. */
+/** Shows a short message: briefly after a success, and otherwise until the user closes it. */
 export function toast(text: string, tone: ToastTone = 'ok'): void {
   const id = ++lastId;
   toasts.value = [...toasts.value, { id, tone, text }].slice(-MAX_TOASTS);
@@ -40,7 +41,7 @@ export function Toasts() {
     <div class="toasts" role="log" aria-label="Messages">
       {toasts.value.map(({ id, tone, text }) => (
         <div key={id} class={`toast tone-${tone}`}>
-          <Icon name={tone === 'ok' ? 'check' : 'error'} />
+          <Icon name={ICONS[tone]} />
           <p>{text}</p>
           <IconButton icon="cross" label="Close message" onClick={() => dismiss(id)} />
         </div>

@@ -1,4 +1,5 @@
 import type { EventSource } from 'eventsource';
+import { parseReply } from '../api/parse-reply.ts';
 import { openEvents } from './open-events.ts';
 import { nextAttempt } from './reconnect-policy.ts';
 
@@ -51,7 +52,7 @@ export function openEventStream<Events>(options: EventStreamOptions<Events>): ()
       opened.addEventListener(name, (event) => {
         if (source !== opened) return;
         heard(origin);
-        on[name](JSON.parse(event.data));
+        on[name](parseReply(event.data));
       });
     }
     opened.addEventListener('error', () => {

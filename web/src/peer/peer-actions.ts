@@ -2,11 +2,14 @@
 
 import type { OfferView, PeerContentView, ShareView } from '../../../src/api/peer/peer-schemas.ts';
 import { ApiFailure, authorization, send } from '../api/api-client.ts';
-import { toastError } from '../components/toasts.tsx';
+import { parseReply } from '../api/parse-reply.ts';
+import { toast, toastError } from '../components/toasts.tsx';
 import { navigate } from '../routing/router.ts';
 import type { UrlOptions } from './downloads/url-request.ts';
 import { offerOptions } from './send/deliveries/offer-options.ts';
 import type { DroppedFolder } from './share/dropped-files.ts';
+
+type AddedContentView = PeerContentView & { readonly warnings?: readonly string[] };
 
 const CONTENTS = '/api/v1/contents';
 /** Accepting an offer may have to wait until the sender's user has compared the code. */
@@ -59,7 +62,7 @@ export async function download(
   follow: boolean,
   forUrl: UrlOptions,
 ): Promise<PeerContentView> {
-  return await send<PeerContentView>('POST', CONTENTS, { content, preview, follow, ...forUrl }, ADD_MS);
+  return withWarningsShown(await send('POST', CONTENTS, { content, preview, follow, ...forUrl }, ADD_MS));
 }
 
 /** Keeps a download at the newest version from now on. */
@@ -84,12 +87,17 @@ export async function chooseFiles(sha1: string, paths: readonly string[], isWant
 export async function downloadListed(sha1: string, name: string | null, preview = false): Promise<PeerContentView> {
   // A name with a leading dot would create a hidden file, which the user would not expect.
   const named = name && { name, saveAs: name.replace(/^\./, '_') };
-  return await send<PeerContentView>('POST', CONTENTS, { content: sha1, preview, ...named });
+  return withWarningsShown(await send('POST', CONTENTS, { content: sha1, preview, ...named }));
+}
+
+/** Removes a content if it is still a preview. The request outlasts the page, so nobody is left to see an error. */
+export function dropPreview(sha1: string): void {
+  fetch(`${CONTENTS}/${sha1}/preview`, { method: 'DELETE', headers: authorization(), keepalive: true }).catch(() => {});
 }
 
 /** @throws {ApiFailure} */
 export async function downloadTorrent(file: Blob, preview: boolean): Promise<PeerContentView> {
-  return await sendFile<PeerContentView>(`/api/v1/torrents?paused=${preview}`, file, 'application/x-bittorrent');
+  return withWarningsShown(await sendFile(`/api/v1/torrents?paused=${preview}`, file, 'application/x-bittorrent'));
 }
 
 export interface UploadAudience {
@@ -173,6 +181,16 @@ export function show(sha1: string): void {
   navigate(`/downloads/${sha1}`);
 }
 
+/** The warnings say, for example, what has changed about an item that the peer knew already. */
+function withWarningsShown({ warnings = [], ...content }: AddedContentView): PeerContentView {
+  if (warnings.length > 0) toast(warnings.map(asSentence).join(' '), 'info');
+  return content;
+}
+
+function asSentence(warning: string): string {
+  return warning.endsWith('.') ? warning : `${warning}.`;
+}
+
 async function sendFile<Answer>(path: string, file: Blob, type: string): Promise<Answer> {
   let reply: Response;
   try {
@@ -189,7 +207,10 @@ async function sendFile<Answer>(path: string, file: Blob, type: string): Promise
       `the upload failed: the file cannot be read, or ${location.host} is not responding`,
     );
   }
-  const answer = await reply.json().catch(() => undefined);
+  const answer = await reply
+    .text()
+    .then(parseReply)
+    .catch(() => undefined);
   if (reply.ok) return answer as Answer;
   const { code = 'ERROR', message = `the server replied with status ${reply.status}` } = answer?.error ?? {};
   throw new ApiFailure(reply.status, code, message);

@@ -13,6 +13,7 @@ import { useSignInAgain } from '../live/sign-in-again.ts';
 import { path } from '../routing/router.ts';
 import { AnswersPage } from './classroom/hand-ins/answers-page.tsx';
 import { ContentsPage } from './contents/contents-page.tsx';
+import { LookPage } from './contents/look-page.tsx';
 import { ContentPage } from './downloads/content-page.tsx';
 import { HomePage } from './home-page.tsx';
 import { connection, hasOtherRelease, isKnown, peer } from './live/peer-live.ts';
@@ -85,6 +86,7 @@ function CurrentPage() {
     if (first === 'settings') return <SettingsPage />;
   }
   if (first === 'downloads' && second !== undefined && rest.length === 0) return <ContentPage sha1={second} />;
+  if (first === 'contents' && second !== undefined && rest.length === 0) return <LookPage key={second} sha1={second} />;
   if (first === 'answers' && second !== undefined && rest.length === 0) return <AnswersPage key={second} id={second} />;
   return (
     <Page title="Page not found">

@@ -187,7 +187,7 @@ export class Recipients implements EntryStory {
     const name = `desk-${this.#random.integer(1, 3)}`;
     await this.#seats.switchOff(absent);
     await this.#deliver({ source, build, target: await this.#targetFor(absent) });
-    await this.#sender.give(`take the name ${name}`, (_, service) => service.settings.setNames({ name }));
+    await this.#sender.give(`take the name ${name}`, (_, service) => service.settings.change({ name }));
     if (this.#random.chance(0.7)) await this.#deliver({ source, build, target: await this.#targetFor(other) });
   }
 

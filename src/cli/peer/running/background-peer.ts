@@ -10,16 +10,20 @@ import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { renamePatiently } from '../../../runtime/files/rename-patiently.ts';
 import { lastingFolder, peerFolder, reserveMachineFolder } from '../../../sharing/base/data-folder/peer-folder.ts';
+import type { Settings } from '../../../sharing/base/settings.ts';
 import { CommandError } from '../../command-error.ts';
+import { isTyped, variableFor } from '../../options/configuration.ts';
 import { ownCommand } from '../../own-program.ts';
 import { howItEnded } from '../../processes/child-command.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
 import { KEY_FLAG, type PeerSettings, settingArguments } from '../peer-settings.ts';
 import type { KeyOptions } from '../sending-key.ts';
+import { SETTING_FLAGS, settingsIn } from '../setting-flags.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { type KeptOptions, NOTHING_KEPT, readKeptOptions, stillKept } from './kept-options.ts';
 import { configurationPath, dataOfPeer, stopCall } from './peer-data.ts';
 import { describePeer } from './peer-description.ts';
+import { settingsLines } from './settings-line.ts';
 
 /** The output of a peer that was started in the background, in its own folder. */
 const LOG_FILE = 'peer.log';
@@ -33,7 +37,7 @@ const LONGEST_START_MS = 10 * 60_000;
 
 interface BackgroundOptions extends KeyOptions {
   readonly json?: boolean | undefined;
-  /** Whether to ignore the kept options. */
+  /** Whether to forget the kept options and the saved settings. */
   readonly fresh?: boolean | undefined;
   /** Ends the wait for a new peer. A command that handles SIGTERM itself must give it. */
   readonly signal?: AbortSignal | undefined;
@@ -105,7 +109,8 @@ function requireSameOptions(
   if (others.length === 0) return;
   const names = others.map((flag) => (flag === KEY_FLAG ? 'key' : flag)).join(', ');
   const isKeyless = others.includes(KEY_FLAG) && !settings[KEY_FLAG] && options.keyFile === undefined;
-  const advice = `${isKeyless ? 'add --without-key' : 'leave that out'}, or run \`${stopCall(data)}\` first`;
+  const onPages = others.every((flag) => SETTING_FLAGS.has(flag)) ? ', change it under Settings on its pages' : '';
+  const advice = `${isKeyless ? 'add --without-key' : 'leave that out'}${onPages}, or run \`${stopCall(data)}\` first`;
   const message = `the running peer (process ${pid}) was not started with the same ${names}; ${advice}`;
   throw new CommandError('OTHER_OPTIONS', message);
 }
@@ -124,16 +129,19 @@ async function startPeer(
   const configArgs = config ? [`--config=${config.file}`] : [];
   const keptArgs = settingArguments(stillKept(kept, wanted));
   const earlier = formatCommand([...keptArgs, ...(file ? [] : configArgs)]);
+  const passed = passedOn(wanted);
   // The peer finds a saved key itself, and inherits one that is in the environment.
   const args = [
     ...keptArgs,
-    ...settingArguments(wanted),
+    ...settingArguments(passed.options),
+    ...(options.fresh ? ['--fresh'] : []),
     ...(keyFile === undefined ? [] : [`${KEY_FLAG}=${resolve(keyFile)}`]),
     ...(withoutKey ? ['--without-key'] : []),
     ...(data === undefined ? [] : [`--data=${peerFolder(data)}`]),
     ...configArgs,
   ];
-  const launching = { args, data, view, signal: options.signal, needsItsPort: '--api-port' in wanted };
+  const { variables } = passed;
+  const launching = { args, variables, data, view, signal: options.signal, needsItsPort: '--api-port' in wanted };
   const running = await launchWithRetries(launching).catch((cause: CommandError) => {
     if (earlier === '' || cause.code === 'INTERRUPTED') throw cause;
     const advice = `It had its earlier options, ${earlier}; \`swarmkeeper peer --background --fresh\` drops them`;
@@ -142,14 +150,34 @@ async function startPeer(
   if (!running.isNew) return running;
   if (earlier !== '')
     view.say([`It keeps its earlier options: ${earlier}`], { event: 'options-kept', options: earlier });
+  for (const line of settingsLines(notedValues(running.note))) view.hint(line);
   if (kept.hadKeyVariable && keyFile === undefined && !process.env[KEY_VARIABLE] && !withoutKey) {
     view.warn(`your peer no longer has the key that it got from ${KEY_VARIABLE}; \`swarmkeeper key FILE\` saves a key`);
   }
   return { ...running, kept };
 }
 
+/**
+ * The peer saves the settings on its command line, so it gets only typed ones there, and the others as variables. A
+ * list can only come from the table `[peer]`, which the peer reads itself.
+ */
+function passedOn(wanted: PeerSettings): { options: PeerSettings; variables: Record<string, string> } {
+  const options: Record<string, readonly string[]> = {};
+  const variables: Record<string, string> = {};
+  for (const [flag, values] of Object.entries(wanted)) {
+    if (isTyped(flag) || !SETTING_FLAGS.has(flag)) options[flag] = values;
+    else if (values.length === 1) variables[variableFor(flag.slice('--'.length))] = values[0];
+  }
+  return { options, variables };
+}
+
+function notedValues({ settings }: RunningPeer['note']): Partial<Settings> {
+  return settingsIn(Object.fromEntries(Object.entries(settings).map(([flag, text]) => [flag, [text]])));
+}
+
 interface Launching {
   readonly args: readonly string[];
+  readonly variables: Readonly<Record<string, string>>;
   readonly data: string | undefined;
   readonly view: TransferView;
   readonly signal: AbortSignal | undefined;
@@ -179,7 +207,7 @@ async function launchWithRetries(launching: Launching): Promise<Launched> {
 }
 
 /** Starts `swarmkeeper peer` in a session of its own, so that it outlives this command and its terminal. */
-async function launch({ args, data, view, signal }: Launching): Promise<Launched> {
+async function launch({ args, variables, data, view, signal }: Launching): Promise<Launched> {
   makeFolder(lastingFolder(data), PRIVATE_FOLDER);
   const log = join(lastingFolder(data), LOG_FILE);
   // Another command may be starting a peer too. Only the one that runs gets the name of the log.
@@ -190,6 +218,7 @@ async function launch({ args, data, view, signal }: Launching): Promise<Launched
     const child = spawn(file, words, {
       // The peer must not keep the current folder busy.
       cwd: parse(process.cwd()).root,
+      env: { ...process.env, ...variables },
       stdio: ['ignore', output.fd, output.fd],
       detached: true,
       windowsHide: true,

@@ -1,5 +1,5 @@
-// The options that the user gave to `swarmkeeper peer --background`. Each later start in the background gets them again, so that the
-// machine keeps its labels, its folders and its limits. No other command saves options, because scripts rely on that.
+// The options that the user gave to `swarmkeeper peer --background`, apart from the saved settings. Each later start in
+// the background gets them again. No other start does, because some of them open the peer to other machines.
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -17,6 +17,7 @@ import { CONFIG_VARIABLE, settingsOf, variableFor } from '../../options/configur
 import { START_ENVIRONMENT } from '../../start-environment.ts';
 import { KEY_FLAG, type PeerSettings, peerSettings } from '../peer-settings.ts';
 import type { KeyOptions } from '../sending-key.ts';
+import { SETTING_FLAGS } from '../setting-flags.ts';
 import { configurationPath } from './peer-data.ts';
 
 const KeptOptionsSchema = z.object({
@@ -37,7 +38,10 @@ export async function readKeptOptions(data: string | undefined): Promise<KeptOpt
   // Of machines that share a home folder, each begins with the options of the first.
   const file = existsSync(fileOf(data)) ? fileOf(data) : join(settingsFolder(data), OPTIONS_FILE);
   try {
-    return KeptOptionsSchema.parse(JSON.parse(await readFile(file, 'utf8')));
+    const kept = KeptOptionsSchema.parse(JSON.parse(await readFile(file, 'utf8')));
+    // An older file has settings too, which the settings file takes over.
+    const options = Object.entries(kept.settings).filter(([flag]) => !SETTING_FLAGS.has(flag));
+    return { ...kept, settings: Object.fromEntries(options) };
   } catch (cause) {
     if (['ENOENT', 'ENOTDIR'].includes((cause as NodeJS.ErrnoException).code ?? '')) return NOTHING_KEPT;
     const advice = 'start it with `swarmkeeper peer --background --fresh` and the options that it needs';
@@ -66,7 +70,7 @@ export async function keepOptions(
   const file = configurationPath(options);
   // The file is read again at each start, so that the user's changes to it count.
   const configured = await settingsOf(command, process.argv.slice(3), { [CONFIG_VARIABLE]: file });
-  const leftOut = [KEY_FLAG, ...configured.map(({ option }) => option.long)];
+  const leftOut = [KEY_FLAG, ...SETTING_FLAGS.keys(), ...configured.map(({ option }) => option.long)];
   const typed = Object.entries(given).filter(([flag]) => !leftOut.includes(flag));
   const hadKeyVariable = Boolean(process.env[KEY_VARIABLE]) && options.keyFile === undefined && !options.withoutKey;
   const kept: KeptOptions = {

@@ -11,7 +11,6 @@ import type { Logger } from '../../../runtime/logger.ts';
 import {
   lastingFolder,
   machineSubfolder,
-  optionsFolder,
   reserveMachineFolder,
 } from '../../../sharing/base/data-folder/peer-folder.ts';
 import { PeerError } from '../../../sharing/base/peer-error.ts';
@@ -38,14 +37,20 @@ import { returnFreedMemory } from '../freed-memory.ts';
 import { LINK_PORT, linkHost, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
 import { notedSettings, type PeerSettings, peerSettings } from '../peer-settings.ts';
 import { describePeer, identityLines } from '../running/peer-description.ts';
+import { settingsLines } from '../running/settings-line.ts';
 import { secretPaths } from '../secret-paths.ts';
+import { seedRatioOption, seedTimeOption } from '../seeding-options.ts';
 import { keyHints, keyOverruledBy, sendingKey, withoutKeyOption } from '../sending-key.ts';
+import { optionsFor } from '../setting-flags.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
 import { PeerReporter } from './peer-reporter.ts';
 import { remotePagesOf } from './remote-pages.ts';
+import { clientSettings, type PeerStart, startSettings } from './start-settings.ts';
 
 const otherProcess = () => import('./other-process.ts');
+
+const FOR_ALL_ITEMS = 'For each item without limits of its own';
 
 function declare() {
   return peerRunningCommand('peer')
@@ -54,7 +59,7 @@ function declare() {
       '--background',
       'Start the peer and return; its options are kept for later starts in the background. Works only on the command line',
     )
-    .option('--fresh', 'With --background: forget the options that were kept')
+    .option('--fresh', 'Forget the saved settings, except the name. With --background, also forget the kept options')
     .option(
       '--api-port <n>',
       'Port of the pages and the API on 127.0.0.1; 0 picks a free one, and so does the default if it is taken',
@@ -83,7 +88,7 @@ function declare() {
     )
     .option(
       '--label <name>',
-      'Name of a group of machines that this one belongs to, such as a room, for `send` and `share --to`; may be repeated. It overrules the labels that were set on the pages',
+      'Name of a group of machines that this one belongs to, such as a room, for `send` and `share --to`; may be repeated',
       machineNames,
     )
     .option(
@@ -91,9 +96,15 @@ function declare() {
       `Key for sending (or set ${KEY_VARIABLE}), not the key of the tracker: accept what its holders send with \`send\` or \`share --to\`. Without one, you are asked. With --background, it is saved for all commands`,
     )
     .addOption(withoutKeyOption())
+    .addOption(seedRatioOption(FOR_ALL_ITEMS))
+    .addOption(seedTimeOption(FOR_ALL_ITEMS))
     .option('--link-port <n>', LINK_PORT, port)
     .option('--allow-host <name>', ALLOW_HOST, hostNames)
-    .addHelpText('after', '\nExample:\n  swarmkeeper peer --downloads /srv/downloads --share-folder /srv/films');
+    .addHelpText(
+      'after',
+      '\nThe port, download folders, labels, and rate and seeding limits are saved for every\nlater start. The pages show them under Settings.\n' +
+        '\nExample:\n  swarmkeeper peer --downloads /srv/downloads --share-folder /srv/films',
+    );
 }
 
 type DaemonOptions = OptionsOf<typeof declare>;
@@ -103,7 +114,6 @@ export function peerCommand() {
     const key = await sendingKey(options);
     // SWARMKEEPER_BACKGROUND is meant for `share`, `get` and `send`, and the peer that they start inherits it.
     if (isTyped('--background')) return await (await otherProcess()).startInBackground(options, command, key);
-    if (isTyped('--fresh')) command.error('error: only --background keeps options; add it, or leave out --fresh');
     const signalled = stopSignal();
     returnFreedMemory();
     const logger = openLog(options.logLevel, 'peer');
@@ -112,18 +122,23 @@ export function peerCommand() {
     const data = lastingFolder(options.data);
     const machine = machineSubfolder(options.data);
     const remotePages = await remotePagesOf(options, command, data);
+    const start = startSettings(peerSettings(command, null, 'given'), options.data);
+    const { values } = start;
     const [downloads, ...otherFolders] =
-      options.downloads ?? defaultDownloadFolders(data, options.data !== undefined, machine);
-    const peer = await openPeer(
-      peerOptionsOf(options, {
-        keeps: 'everything',
-        downloads,
-        key,
-        secretPaths: await secretPaths(options),
-        logging: logger.settings,
-      }),
-    ).catch(async (error) => {
-      throw error.code === 'IN_USE' ? await (await otherProcess()).alreadyRunning(error, options.data) : error;
+      values.downloads.length > 0
+        ? values.downloads
+        : defaultDownloadFolders(data, options.data !== undefined, machine);
+    const opening = peerOptionsOf(options, {
+      keeps: 'everything',
+      downloads,
+      key,
+      secretPaths: await secretPaths(options),
+      logging: logger.settings,
+    });
+    const client = { ...opening.client, ...clientSettings(values) };
+    const peer = await openPeer({ ...opening, client }).catch(async (error) => {
+      if (error.code !== 'IN_USE') throw start.explain(error);
+      throw await (await otherProcess()).alreadyRunning(error, options.data);
     });
     peer.onNotice((notice) => {
       const warning = warningOf(notice);
@@ -136,7 +151,9 @@ export function peerCommand() {
       // Other machines and their firewalls know only the usual port.
       const takesAnyPort = command.getOptionValueSource('apiPort') === 'default' && remote === undefined;
       const settingsWith = (key: MemberKey | null) => peerSettings(command, key, 'all');
-      await serve(peer, options, { otherFolders, remote, takesAnyPort, settingsWith, logger, signalled });
+      await serve(peer, options, { start, otherFolders, remote, takesAnyPort, settingsWith, logger, signalled });
+    } catch (error) {
+      throw start.explain(error as Error);
     } finally {
       await peer.close();
     }
@@ -144,6 +161,7 @@ export function peerCommand() {
 }
 
 interface Serving {
+  readonly start: PeerStart;
   /** The download folders besides the default one. */
   readonly otherFolders: readonly string[];
   readonly remote: RemoteOptions | undefined;
@@ -156,8 +174,8 @@ interface Serving {
 
 /** Serves the pages and the API until the signal arrives, or the user stops the peer there. */
 async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving): Promise<void> {
-  const { otherFolders, remote, takesAnyPort, settingsWith, logger, signalled } = serving;
-  const { apiPort, shareFolder, allowHost: allowHosts, label: labels = [], json = false } = options;
+  const { start, otherFolders, remote, takesAnyPort, settingsWith, logger, signalled } = serving;
+  const { apiPort, shareFolder, allowHost: allowHosts, json = false } = options;
   const data = lastingFolder(options.data);
   const reporter = new PeerReporter(json);
   for (const content of peer.contents) {
@@ -178,8 +196,8 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
     shareFolder: shareFolder === undefined ? undefined : resolve(shareFolder),
     homeFolder: homedir(),
     surroundings: { host: options.host, interfaces: options.interface, localDiscovery: options.localDiscovery },
-    machine: { name: hostname(), labels },
-    optionsFolder: optionsFolder(options.data),
+    machine: { name: hostname(), labels: start.values.labels },
+    settings: start,
     keyOverruledBy: keyOverruledBy(options),
     onOffer: (offer) => reporter.offerWaits(offer),
     onCode: (incoming) => reporter.codeWaits(incoming),
@@ -202,9 +220,11 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
   const report = await serviceReporter(logger);
   let withdrawNote: (() => Promise<void>) | undefined;
   try {
+    saveOrWarn(start, logger);
     const note = () => {
-      const { named, key } = service.settings;
-      const noted = notedSettings({ ...settingsWith(key), '--label': named.labels });
+      const { named, key, values } = service.settings;
+      const inForce = { ...values, port: start.values.port, downloads: start.values.downloads };
+      const noted = notedSettings({ ...settingsWith(key), ...optionsFor(inForce) });
       return { port: api.port, peerPort: peer.port, run: api.run, token, settings: noted, machine: named };
     };
     const updateNote = async () => {
@@ -247,6 +267,7 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
         printLine(`  ${fingerprint}`);
       }
       for (const line of identityLines(description)) printLine(line);
+      for (const line of settingsLines(start.values)) printLine(line);
       printLine(`Downloads folder:   ${downloads}`);
       printLine(`Data folder:        ${data}`);
       printLine();
@@ -260,6 +281,15 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
     report({ STOPPING: '1', STATUS: 'Stopping' });
     withdrawToken();
     await Promise.all([withdrawNote?.(), api.close()]);
+  }
+}
+
+/** On a full disk, the user needs the pages to remove contents. */
+function saveOrWarn(start: PeerStart, logger: Logger): void {
+  try {
+    start.save();
+  } catch (error) {
+    logger.warn(`cannot save the settings for the next start: ${(error as Error).message}`);
   }
 }
 

@@ -1,4 +1,4 @@
 // The files with the user's choices for the peer of one machine. They need no locks, so they belong in the home folder.
 
 export const OPTIONS_FILE = 'options.json';
-export const NAMES_FILE = 'names.json';
+export const SETTINGS_FILE = 'settings.json';

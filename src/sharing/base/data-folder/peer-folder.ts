@@ -61,7 +61,7 @@ export function lastingFolder(data: string | undefined): string {
   return join(machineFolder(data), 'peer');
 }
 
-/** Returns the folder with the options, name and labels of this machine. It need not exist. */
+/** Returns the folder with the options and settings of this machine. It need not exist. */
 export function optionsFolder(data: string | undefined): string {
   return sharedHome(data)?.findOptions() ?? lastingFolder(data);
 }

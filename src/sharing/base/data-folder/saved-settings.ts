@@ -1,5 +1,5 @@
-// The two files with the user's settings: the name and the labels of this machine, and the key for sending. The
-// commands and the running peer read the same ones. Machines that share a home folder share only the key.
+// The user's key for sending. The commands and the running peer read the same file, and so do machines that share a
+// home folder.
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,40 +9,12 @@ import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { PeerError } from '../peer-error.ts';
-import { NAMES_FILE } from './option-files.ts';
 import { settingsFolder } from './peer-folder.ts';
 
-const NAMES_VERSION = 1;
 /** The saved key is an ordinary key file, in which this is a comment. */
 const HEADING = '# Key for sending, format 1. `swarmkeeper key` changes it.\n';
 /** Enough for people to tell keys apart. */
 const SHOWN_DIGITS = 8;
-
-export interface SavedNames {
-  /** Undefined if the machine goes by its host name. */
-  readonly name: string | undefined;
-  readonly labels: readonly string[];
-}
-
-/** @param folder see `optionsFolder` @throws {PeerError} BAD_SETTINGS */
-export function savedNames(folder: string): SavedNames {
-  const file = join(folder, NAMES_FILE);
-  if (!existsSync(file)) return { name: undefined, labels: [] };
-  try {
-    const { version, name, labels } = JSON.parse(readFileSync(file, 'utf8'));
-    const areTexts = Array.isArray(labels) && [name ?? '', ...labels].every((each) => typeof each === 'string');
-    if (version !== NAMES_VERSION || !areTexts) throw new Error('its format is unknown');
-    return { name: name || undefined, labels };
-  } catch (cause) {
-    const advice = 'delete that file, and set them again on the pages';
-    throw new PeerError('BAD_SETTINGS', `cannot read this machine's name and labels in ${file}; ${advice}`, { cause });
-  }
-}
-
-/** @throws the system's error */
-export function saveNames(folder: string, names: SavedNames): void {
-  replaceFileSync(join(folder, NAMES_FILE), JSON.stringify({ version: NAMES_VERSION, ...names }));
-}
 
 /**
  * @param data as `--data`

@@ -52,7 +52,7 @@ export class SharedHome {
     return this.#local.exists ? this.#local.path : this.#inHome;
   }
 
-  /** Returns the folder with the options, name and labels of this machine. @throws {StorageError} */
+  /** Returns the folder with the options and settings of this machine. @throws {StorageError} */
   findOptions(): string {
     const local = join(this.#local.path, 'peer');
     const isUnmoved = this.#local.exists && optionFilesIn(local).length > 0;

@@ -1,5 +1,5 @@
-// The name, the labels and the key of a running peer. Only this class changes them: it checks a change, saves it, and
-// then hands it to the peer's parts. An option or a variable overrules what is saved, and then no change is taken.
+// The settings and the key of a running peer. Only this class changes them: it checks a change, saves it, and then
+// hands it to the peer's parts. The port and the download folder wait for the next start.
 // A rename keeps the machine's identity and its offers. A new key replaces everything that sends or receives offers, as
 // a restart would.
 
@@ -7,71 +7,80 @@ import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { Queue } from '../../../runtime/queue.ts';
 import {
   fingerprintOf,
-  type SavedNames,
   savedKey,
   savedKeyFile,
-  savedNames,
   saveKey,
-  saveNames,
   shortFingerprint,
 } from '../../base/data-folder/saved-settings.ts';
+import type { SettingsFile } from '../../base/data-folder/settings-file.ts';
 import { PeerError } from '../../base/peer-error.ts';
-import { MAX_TARGETS_BYTES } from '../../machines/machine-messages.ts';
-import { ENTRY_BYTES } from '../../machines/message-fields.ts';
-import { isAddress, isAll, type Named, sentAs } from '../../machines/targets.ts';
-import { MAX_SENDER_CHARACTERS } from '../../send/sender-folder.ts';
+import type { SettingName, Settings } from '../../base/settings.ts';
+import { checkedLabels, preparedDownloadFolder, requireFreePort, requireTarget } from './setting-checks.ts';
+
+/** The settings with which a peer has started. */
+export interface StartSettings {
+  readonly file: SettingsFile;
+  readonly values: Settings;
+  /** Those that each start sets again, whatever is saved. */
+  readonly configured: readonly SettingName[];
+}
 
 export interface MachineSettingsOptions {
-  /** The host name, and the labels of `--label`. */
-  readonly machine: Named;
+  readonly hostName: string;
+  readonly start: StartSettings;
+  /** Where the peer listens now. */
+  readonly listening: { readonly host: string | undefined; readonly port: number };
+  /** Those in force, the default one first. */
+  readonly downloadFolders: readonly string[];
   /** The key that the peer has started with. */
   readonly key: MemberKey | null;
   /** The option or variable that has chosen it in place of the saved one. */
   readonly keyOverruledBy: string | undefined;
-  /** The folder with the name and the labels, and that of all peers of the user. */
-  readonly optionsFolder: string;
+  /** The folder of all peers of the user. */
   readonly userFolder: string;
-  readonly useName: (name: string | undefined) => void;
+  readonly use: (settings: Settings) => void;
   readonly useKey: (key: MemberKey | null) => Promise<void>;
   /** Returns true while files are uploaded or hashed in order to be sent. */
   readonly isPreparingToSend: () => boolean;
 }
 
 /** `SettingsSchema` describes the fields. It never has the key itself. */
-export interface MachineSettingsStatus {
+export interface MachineSettingsStatus extends Pick<Settings, 'port' | 'seedRatio' | 'seedSeconds'> {
+  readonly downloads: string | null;
+  readonly configured: SettingName[];
   readonly hostName: string;
   readonly fingerprint: string | null;
   readonly keyFile: string;
-  readonly labelsOverruledBy: string | null;
   readonly keyOverruledBy: string | null;
 }
 
-/** Omitted fields stay as they are. */
-export interface NamesChange {
-  /** Null returns to the host name. */
-  readonly name?: string | null | undefined;
-  readonly labels?: readonly string[] | undefined;
-}
+/** Omitted settings stay as they are. */
+export type SettingsChange = { readonly [Name in Exclude<SettingName, 'downloads'>]?: Settings[Name] | undefined } & {
+  /** Replaces the default download folder; null returns to the user's usual folders. */
+  readonly downloads?: string | null | undefined;
+};
 
 export class MachineSettings {
   readonly #options: MachineSettingsOptions;
   readonly #changes = new Queue();
-  #saved: SavedNames;
+  #values: Settings;
   #key: MemberKey | null;
   #onChange: (() => Promise<void>) | undefined;
 
-  /** @throws as `savedNames` */
   constructor(options: MachineSettingsOptions) {
     this.#options = options;
     this.#key = options.key;
-    this.#saved = savedNames(options.optionsFolder);
-    options.useName(this.#saved.name);
+    this.#values = options.start.values;
+    options.use(this.#values);
+  }
+
+  get values(): Settings {
+    return this.#values;
   }
 
   get named(): { name: string; labels: string[] } {
-    const { machine } = this.#options;
-    const { labels } = this.#labelsOverruledBy ? machine : this.#saved;
-    return { name: this.#saved.name ?? machine.name, labels: [...labels] };
+    const { name, labels } = this.#values;
+    return { name: name ?? this.#options.hostName, labels: [...labels] };
   }
 
   get key(): MemberKey | null {
@@ -79,12 +88,17 @@ export class MachineSettings {
   }
 
   get status(): MachineSettingsStatus {
-    const { machine, userFolder, keyOverruledBy = null } = this.#options;
+    const { hostName, start, userFolder, keyOverruledBy = null } = this.#options;
+    const { port, downloads, seedRatio, seedSeconds } = this.#values;
     return {
-      hostName: machine.name,
+      port,
+      downloads: downloads.at(0) ?? null,
+      seedRatio,
+      seedSeconds,
+      configured: [...start.configured],
+      hostName,
       fingerprint: shownFingerprint(this.#key),
       keyFile: savedKeyFile(userFolder),
-      labelsOverruledBy: this.#labelsOverruledBy,
       keyOverruledBy,
     };
   }
@@ -95,18 +109,16 @@ export class MachineSettings {
     return this.#changes.run(onChange);
   }
 
-  /** @throws {PeerError} BAD_NAME, BAD_LABEL, OVERRULED; the system's error */
-  setNames({ name, labels }: NamesChange): Promise<void> {
+  /**
+   * Makes the whole change, or none of it.
+   * @throws {PeerError} BAD_NAME, BAD_LABEL, BAD_PORT, BAD_FOLDER, BAD_SETTINGS; the system's error
+   */
+  change(asked: SettingsChange): Promise<void> {
     return this.#changes.run(async () => {
-      if (labels && this.#labelsOverruledBy) throw overruled('labels', this.#labelsOverruledBy);
-      if (typeof name === 'string') requireTarget(name, 'name');
-      const names = {
-        name: name === null ? undefined : (name ?? this.#saved.name),
-        labels: labels ? checkedLabels(labels) : this.#saved.labels,
-      };
-      saveNames(this.#options.optionsFolder, names);
-      this.#saved = names;
-      this.#options.useName(names.name);
+      const change = await this.#checked(asked);
+      this.#options.start.file.change(change);
+      this.#values = { ...this.#values, ...change };
+      this.#options.use(this.#values);
       await this.#onChange?.();
     });
   }
@@ -130,13 +142,27 @@ export class MachineSettings {
     });
   }
 
-  get #labelsOverruledBy(): string | null {
-    return this.#options.machine.labels.length > 0 ? '--label' : null;
+  async #checked(asked: SettingsChange): Promise<Partial<Settings>> {
+    const { listening, downloadFolders } = this.#options;
+    const { name, port } = asked;
+    if (typeof name === 'string') requireTarget(name, 'name');
+    const labels = asked.labels && checkedLabels(asked.labels);
+    if (port && port !== listening.port) await requireFreePort(port, listening.host);
+    let downloads: string[] | undefined;
+    if (asked.downloads === null) downloads = [];
+    else if (asked.downloads !== undefined) {
+      downloads = [...new Set([preparedDownloadFolder(asked.downloads), ...downloadFolders.slice(1)])];
+    }
+    const given = Object.entries({ ...asked, labels, downloads }).filter(([, value]) => value !== undefined);
+    return Object.fromEntries(given);
   }
 
   #requireChangeableKey(): void {
     const { keyOverruledBy, isPreparingToSend } = this.#options;
-    if (keyOverruledBy) throw overruled('key', keyOverruledBy);
+    if (keyOverruledBy) {
+      const message = `this peer was started with ${keyOverruledBy}; start it without that to change its key`;
+      throw new PeerError('OVERRULED', message);
+    }
     if (!isPreparingToSend()) return;
     throw new PeerError('NOT_NOW', 'files are being prepared for sending; wait for them or cancel them, and try again');
   }
@@ -159,30 +185,4 @@ function shownFingerprint(key: MemberKey | null): string | null {
 
 function isSameKey(one: MemberKey | null, other: MemberKey | null): boolean {
   return one && other ? one.equals(other) : one === other;
-}
-
-function overruled(what: string, by: string): PeerError {
-  return new PeerError('OVERRULED', `this peer was started with ${by}; start it without that to change its ${what}`);
-}
-
-/** Leaves out repetitions. Targets ignore case. */
-function checkedLabels(given: readonly string[]): string[] {
-  for (const label of given) requireTarget(label, 'label');
-  const spellings = Map.groupBy(given, (label) => label.toLowerCase());
-  const labels = Array.from(spellings.values(), ([first]) => first);
-  const bytes = labels.reduce((sum, label) => sum + label.length + ENTRY_BYTES, 0);
-  if (bytes <= MAX_TARGETS_BYTES) return labels;
-  throw new PeerError('BAD_LABEL', 'the labels are too long together; use fewer or shorter ones');
-}
-
-/** Every release must take the text after `--to`, and a name must fit into that of a folder `from-NAME`. */
-function requireTarget(text: string, kind: 'name' | 'label'): void {
-  const refusal = (message: string) => new PeerError(kind === 'name' ? 'BAD_NAME' : 'BAD_LABEL', message);
-  if (text.length > MAX_SENDER_CHARACTERS) throw refusal(`a ${kind} has at most ${MAX_SENDER_CHARACTERS} characters`);
-  if (!/^\w(?:[\w.-]*\w)?$/.test(text)) {
-    throw refusal(`"${text}" cannot be a ${kind}; use the letters A to Z and digits, with hyphens in place of spaces`);
-  }
-  if (isAll(sentAs(text)) || isAddress(text) || text.toLowerCase() === 'localhost') {
-    throw refusal(`"${text}" already has a meaning when you send; choose another ${kind}`);
-  }
 }

@@ -4,7 +4,9 @@ import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { programVersion } from '../../../runtime/program-version.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
+import { SettingsFile } from '../../base/data-folder/settings-file.ts';
 import { PeerError } from '../../base/peer-error.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../base/settings.ts';
 import type { Deliveries } from '../../send/deliveries/deliveries.ts';
 import type { OpenQuestion } from '../../send/deliveries/open-questions.ts';
 import {
@@ -17,14 +19,14 @@ import type { Peer } from '../peer.ts';
 import type { Previews } from '../share/previews/previews.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
 import { freeBytes } from './folder-contents.ts';
-import { MachineSettings, type MachineSettingsStatus } from './machine-settings.ts';
+import { MachineSettings, type MachineSettingsStatus, type StartSettings } from './machine-settings.ts';
 import { type Reach, reachOf, type Surroundings } from './reach.ts';
 import { ShareFolder } from './share-folder.ts';
 import { type Hash, Shares } from './shares.ts';
 import { TransferHistory } from './transfer-history.ts';
 import { UploadFolder } from './upload-folder.ts';
 
-export type { IncomingCode, UndecidedOffer };
+export type { IncomingCode, StartSettings, UndecidedOffer };
 
 const POLL_MS = 5_000;
 
@@ -39,10 +41,10 @@ export interface ServiceOptions {
   readonly homeFolder?: string | undefined;
   /** Where the peer listens and looks for others; by default everywhere. */
   readonly surroundings?: Surroundings | undefined;
-  /** The host name, and labels that overrule the saved ones. Without it, the peer receives no offers. */
+  /** The host name and the labels. Without it, the peer receives no offers, and has no settings. */
   readonly machine?: { readonly name: string; readonly labels: readonly string[] } | undefined;
-  /** Where the name and the labels are saved; by default beside the peer's database. */
-  readonly optionsFolder?: string | undefined;
+  /** By default, the peer keeps the limits that it was opened with, and saves changes beside its database. */
+  readonly settings?: StartSettings | undefined;
   /** The option or variable that has chosen the peer's key in place of the saved one. */
   readonly keyOverruledBy?: string | undefined;
   /** Called when an offer begins to wait for the user. */
@@ -124,25 +126,25 @@ export class PeerService {
   private constructor(parts: ServiceParts, options: ServiceOptions) {
     const { peer, hash, downloads, key, dataFolder, userFolder = dataFolder, scope } = parts;
     const { otherFolders = [], uploadFolder, shareFolder, homeFolder, machine, keyOverruledBy } = options;
+    this.#peer = peer;
+    this.#downloads = [downloads, ...otherFolders];
     this.#settings =
       machine &&
       new MachineSettings({
-        machine,
+        hostName: machine.name,
+        start: options.settings ?? this.#settingsAsOpened(dataFolder, machine.labels),
+        listening: { host: options.surroundings?.host, port: peer.port },
+        downloadFolders: this.#downloads,
         key,
         keyOverruledBy,
-        optionsFolder: options.optionsFolder ?? dataFolder,
         userFolder,
-        useName: (name) => {
-          peer.discovery.network.chosenName = name;
-        },
+        use: (settings) => this.#use(settings),
         useKey: (key) => this.#scope.run(() => this.#useKey({ ...parts, key }, options)),
         isPreparingToSend: () => this.shares.isPreparingToSend,
       });
-    this.#peer = peer;
     this.#userFolder = userFolder;
     this.#deliveries = parts.deliveries;
     this.#deliveries.questions.isShown = true;
-    this.#downloads = [downloads, ...otherFolders];
     this.#shareFolder = shareFolder === undefined ? undefined : new ShareFolder(shareFolder);
     if (this.#shareFolder && peer.own) peer.own.isLocked = true;
     this.#browsed = this.#shareFolder ?? homeOf(homeFolder);
@@ -162,11 +164,9 @@ export class PeerService {
   }
 
   get status(): ServiceStatus {
-    const { port, discovery, manager } = this.#peer;
-    const { rates } = manager;
+    const { port, discovery } = this.#peer;
     const { cluster } = discovery;
     const tracker = cluster.tracker ? formatEndpoint(cluster.tracker) : null;
-    const limit = (rate: number) => (Number.isFinite(rate) ? rate : null);
     const settings = this.#settings;
     return {
       release: programVersion(),
@@ -182,7 +182,7 @@ export class PeerService {
       shareFolder: this.#shareFolder?.path ?? null,
       browseFolder: this.#browsed?.path ?? null,
       uploads: this.#uploads.path,
-      rates: { upload: limit(rates.upload), download: limit(rates.download) },
+      rates: this.#rates,
       codes: { toConfirm: this.#deliveries.questions.all, incoming: this.#received?.codes ?? [] },
     };
   }
@@ -190,15 +190,23 @@ export class PeerService {
   /** @throws {PeerError} NOT_NOW if this peer receives no offers */
   get settings(): MachineSettings {
     if (this.#settings) return this.#settings;
-    throw new PeerError('NOT_NOW', 'this peer is part of another program, and has no name, labels or key to set');
+    throw new PeerError('NOT_NOW', 'this peer is part of another program, and has no settings');
   }
 
-  /** Changes the limits with immediate effect. Omitted limits stay as they are. */
-  setRates({ upload, download }: { readonly [Name in keyof Rates]?: number | null | undefined }): void {
-    this.#peer.manager.setRates({
-      ...(upload === undefined ? {} : { upload: upload ?? Number.POSITIVE_INFINITY }),
-      ...(download === undefined ? {} : { download: download ?? Number.POSITIVE_INFINITY }),
-    });
+  /**
+   * Changes the limits with immediate effect, and saves them if the peer has settings. Null and 0 lift a limit.
+   * @throws as `MachineSettings.change`
+   */
+  async setRates({ upload, download }: { readonly [Name in keyof Rates]?: number | null | undefined }): Promise<void> {
+    const uploadRate = upload === null ? 0 : upload;
+    const downloadRate = download === null ? 0 : download;
+    if (this.#settings) await this.#settings.change({ uploadRate, downloadRate });
+    else this.#useRates(uploadRate, downloadRate);
+  }
+
+  /** Returns whether the peer has a content only so that the user can look at its files. */
+  isPreview(sha1: string): boolean {
+    return this.#peer.contents.get(sha1)?.isPreview ?? false;
   }
 
   /** Returns a page of what others share. @throws {TrackerError} */
@@ -270,6 +278,42 @@ export class PeerService {
   /** Cancels shares and uploads. May be called more than once. */
   async close(): Promise<void> {
     await Promise.all([this.#received?.close(), this.#scope.close()]);
+  }
+
+  get #rates(): Rates {
+    const { upload, download } = this.#peer.manager.rates;
+    const limit = (rate: number) => (Number.isFinite(rate) ? rate : null);
+    return { upload: limit(upload), download: limit(download) };
+  }
+
+  #settingsAsOpened(folder: string, labels: readonly string[]): StartSettings {
+    const file = new SettingsFile(folder);
+    const saved = file.read();
+    const { upload, download } = this.#rates;
+    const { ratio = 0, seconds = 0 } = this.#peer.manager.seedingLimits;
+    const values = {
+      ...DEFAULT_SETTINGS,
+      name: saved.name,
+      labels: labels.length > 0 ? labels : saved.labels,
+      uploadRate: upload ?? 0,
+      downloadRate: download ?? 0,
+      seedRatio: ratio,
+      seedSeconds: seconds,
+    };
+    return { file, values, configured: [] };
+  }
+
+  #use({ name, uploadRate, downloadRate, seedRatio, seedSeconds }: Settings): void {
+    this.#peer.discovery.network.chosenName = name ?? undefined;
+    this.#useRates(uploadRate, downloadRate);
+    this.#peer.manager.setSeedingLimits({ ratio: seedRatio, seconds: seedSeconds });
+  }
+
+  #useRates(upload: number | undefined, download: number | undefined): void {
+    this.#peer.manager.setRates({
+      ...(upload !== undefined && { upload: upload || Number.POSITIVE_INFINITY }),
+      ...(download !== undefined && { download: download || Number.POSITIVE_INFINITY }),
+    });
   }
 
   async #receive(parts: ServiceParts, { machine, onOffer, onCode }: ServiceOptions): Promise<void> {

@@ -19,8 +19,9 @@ import { formatCount, formatPercent, formatPlural } from '../../formatting/numbe
 import { changeQuery, query } from '../../routing/router.ts';
 import { progressOf, stateOf } from '../downloads/content-words.ts';
 import { peer } from '../live/peer-live.ts';
-import { downloadListed, show } from '../peer-actions.ts';
+import { downloadListed } from '../peer-actions.ts';
 import { whoFinds } from '../reach.tsx';
+import { lookInside } from './look-page.tsx';
 
 type Content = ClusterContentsView['contents'][number];
 
@@ -149,11 +150,7 @@ function LookInside({ sha1, name }: Pick<Content, 'sha1' | 'name'>) {
   const fallback = `${sha1.slice(0, 16)}…`;
   const text = <Name value={name} fallback={fallback} />;
   if (isOwn) return <span class="cell-name">{text}</span>;
-  const look = () =>
-    downloadListed(sha1, name, true).then(
-      () => show(sha1),
-      (error) => toastError(error),
-    );
+  const look = () => lookInside(sha1, name);
   return (
     <button type="button" class="cell-name text-button" aria-label={`Look inside ${name ?? fallback}`} onClick={look}>
       {text}

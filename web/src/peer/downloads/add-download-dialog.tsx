@@ -1,11 +1,12 @@
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { CheckBox, TextField } from '../../components/field.tsx';
-import { toastError } from '../../components/toasts.tsx';
-import { download, downloadTorrent, show } from '../peer-actions.ts';
+import { toast } from '../../components/toasts.tsx';
+import { download, show } from '../peer-actions.ts';
 import { tellCompletion } from './tell-completion.ts';
+import { TorrentFiles } from './torrent-files.tsx';
 import { UrlFields } from './url-fields.tsx';
 import { isWebUrl, NOTHING_TYPED, urlOptions } from './url-request.ts';
 
@@ -21,7 +22,6 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
   // Only with a digest is it certain that the URL is not that of a torrent.
   const isPlainFile = isUrl && typed.sha256.trim() !== '';
   const follows = wantsToFollow && !isPlainFile;
-  const file = useRef<HTMLInputElement>(null);
   // Not `useEffect`, which runs later and would delete what the user has already typed.
   useLayoutEffect(() => {
     if (!open) return;
@@ -49,11 +49,10 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
     if (wanted === '') setError('Enter a magnet link, an info hash, a name or a URL, or choose a torrent file.');
     else void add(() => download(wanted, preview && !follows, follows, isUrl ? urlOptions(typed) : {}));
   };
-  const addFiles = async (files: readonly File[]) => {
-    const [first, ...rest] = files;
-    if (!first) return;
-    await add(() => downloadTorrent(first, preview));
-    for (const each of rest) await downloadTorrent(each, preview).catch(toastError);
+  const showAdded = (added: readonly PeerContentView[]) => {
+    onClose();
+    if (added.length === 1) show(added[0].id);
+    else toast(`${added.length} torrent files were added`);
   };
 
   return (
@@ -97,25 +96,7 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
       {!isPlainFile && (
         <CheckBox label="Follow it: always keep the newest version" checked={follows} onChange={setFollows} />
       )}
-      <div>
-        <Button size="small" icon="file" disabled={follows} onClick={() => file.current?.click()}>
-          Choose torrent files
-        </Button>
-      </div>
-      <input
-        ref={file}
-        class="visually-hidden"
-        type="file"
-        accept=".torrent,application/x-bittorrent"
-        aria-label="Torrent files"
-        tabIndex={-1}
-        multiple
-        onChange={(event) => {
-          const { files } = event.currentTarget;
-          void addFiles([...(files ?? [])]);
-          event.currentTarget.value = '';
-        }}
-      />
+      {open && <TorrentFiles preview={preview} disabled={follows} onAdded={showAdded} />}
     </Dialog>
   );
 }

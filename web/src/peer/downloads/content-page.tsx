@@ -29,16 +29,20 @@ import { TroubleBanner } from './trouble-banner.tsx';
 import { UrlCard } from './url-card.tsx';
 import { lacksTorrent } from './url-words.ts';
 
-const BACK = { href: '/', label: 'Home' };
+const HOME = { href: '/', label: 'Home' };
+const BROWSE = { href: '/contents', label: 'Browse' };
 
-/** @param sha1 or the ID of an entry */
-export function ContentPage({ sha1 }: { sha1: string }) {
+/**
+ * @param sha1 or the ID of an entry
+ * @param isLook whether the user has come from Browse to look inside
+ */
+export function ContentPage({ sha1, isLook = false }: { sha1: string; isLook?: boolean }) {
   // Reading `contents` re-renders this page when the content is added or removed.
   const isHere = peer.contents.value.length > 0;
   const content = isHere ? peer.content(sha1) : undefined;
   if (!content) {
     return (
-      <Page title="Download" back={BACK}>
+      <Page title="Download" back={HOME}>
         <Card>
           <EmptyState
             icon="search"
@@ -52,12 +56,14 @@ export function ContentPage({ sha1 }: { sha1: string }) {
     );
   }
   // A sent path gets another signal when it is shared too.
-  return <Content key={`${content.peek().id} ${content.peek().sentBy}`} content={content} />;
+  return <Content key={`${content.peek().id} ${content.peek().sentBy}`} content={content} isLook={isLook} />;
 }
 
-function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
+function Content({ content, isLook }: { content: ReadonlySignal<PeerContentView>; isLook: boolean }) {
   const { sha1, name, publicIn, copies } = content.value;
-  const { id } = content.value;
+  const { id, state } = content.value;
+  // Leaving the page removes it, so there is nothing to pause or to remove.
+  const isOnlyLook = isLook && (state === 'metadata' || isUndecided(content.value));
   // An address with a sha1 would stop working with the next version.
   useEffect(() => {
     if (path.peek().startsWith('/downloads/')) navigate(`/downloads/${id}`, { replace: true });
@@ -67,8 +73,8 @@ function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
       title={name ?? sha1}
       heading={<Name value={name} fallback={`${sha1.slice(0, 16)}…`} />}
       note={<State content={content} />}
-      back={BACK}
-      actions={<ItemActions content={content} />}
+      back={isOnlyLook ? BROWSE : HOME}
+      actions={isOnlyLook ? undefined : <ItemActions content={content} />}
     >
       <TroubleBanner content={content} />
       {isReceived(content.value) && <HandInStatus content={content.value} />}

@@ -16,7 +16,7 @@ const EFFECTS: Partial<Record<PreviewView['targets'][number]['mode'], string>> =
   update: EXACT,
   mirror: EXACT,
   plain:
-    'Sent without --keep-edits: edited files in a folder get another name, and a single file arrives as a new copy.',
+    'This delivery does not keep edits in place: edited files in a folder get another name, and a single file arrives as a new copy.',
 };
 
 /** Exceptions come first, because the rest may need scrolling. */

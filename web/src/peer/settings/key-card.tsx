@@ -9,7 +9,6 @@ import { Icon } from '../../components/icon.tsx';
 import { CopyButton } from '../../components/text.tsx';
 import { CreateKeyDialog, LoadKeyDialog, RemoveKeyDialog } from './key-dialogs.tsx';
 import { createdKey, saveKeyFile } from './key-files.ts';
-import { Overruled } from './overruled.tsx';
 
 export function KeyCard({ settings: { fingerprint, keyFile, keyOverruledBy } }: { settings: PeerSettingsView }) {
   return (
@@ -36,7 +35,8 @@ export function KeyCard({ settings: { fingerprint, keyFile, keyOverruledBy } }: 
         </div>
         {keyOverruledBy ? (
           <p class="field-hint">
-            <Overruled by={keyOverruledBy} />
+            The peer was started with <code class="nowrap">{keyOverruledBy}</code>. To change the key here, start it
+            without that.
           </p>
         ) : (
           <>

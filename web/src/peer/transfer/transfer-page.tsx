@@ -1,14 +1,9 @@
-import { useState } from 'preact/hooks';
-import { send } from '../../api/api-client.ts';
-import { Button } from '../../components/button.tsx';
+import { LinkButton } from '../../components/button.tsx';
 import { Card, StatTile, StatTiles } from '../../components/card.tsx';
-import { TextField } from '../../components/field.tsx';
 import { LiveChart } from '../../components/live-chart.tsx';
 import { Page } from '../../components/page.tsx';
-import { toast } from '../../components/toasts.tsx';
 import { formatBytes, formatRate } from '../../formatting/bytes.ts';
 import { peer } from '../live/peer-live.ts';
-import { limitText, readLimit } from './limits.ts';
 import { SAMPLE_SECONDS, seriesOf } from './transfer-series.ts';
 
 const SERIES = [
@@ -49,55 +44,23 @@ export function TransferPage() {
           binary
         />
       </Card>
-      <Card title="Limits" note="until this peer stops">
-        <Limits />
-      </Card>
+      <Limits />
     </Page>
   );
 }
 
 function Limits() {
-  const { rates } = peer.status.value!;
-  const [download, setDownload] = useState(() => limitText(rates.download));
-  const [upload, setUpload] = useState(() => limitText(rates.upload));
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState<string>();
-  const limits = { download: readLimit(download), upload: readLimit(upload) };
-  const apply = async (event: Event) => {
-    event.preventDefault();
-    if (limits.download === undefined || limits.upload === undefined) return;
-    setBusy(true);
-    setError(undefined);
-    try {
-      await send('PUT', '/api/v1/rates', limits);
-      toast('Limits applied');
-    } catch (failure) {
-      setError((failure as Error).message);
-    } finally {
-      setBusy(false);
-    }
-  };
-  const wrong = (limit: number | null | undefined) =>
-    limit === undefined ? 'Enter a number of MiB per second, or leave the field empty for no limit.' : undefined;
+  const { rates, settings } = peer.status.value!;
+  const text = (rate: number | null) => (rate === null ? 'no limit' : formatRate(rate));
+  const change = settings && (
+    <LinkButton href="/settings" size="small" icon="settings">
+      Change limits
+    </LinkButton>
+  );
   return (
-    <form class="limits" onSubmit={apply}>
-      <TextField
-        label="Download limit (MiB/s)"
-        placeholder="no limit"
-        value={download}
-        onValue={setDownload}
-        error={wrong(limits.download) ?? error}
-      />
-      <TextField
-        label="Upload limit (MiB/s)"
-        placeholder="no limit"
-        value={upload}
-        onValue={setUpload}
-        error={wrong(limits.upload)}
-      />
-      <Button type="submit" busy={busy}>
-        Apply
-      </Button>
-    </form>
+    <Card title="Limits" actions={change}>
+      <p>Download: {text(rates.download)}</p>
+      <p>Upload: {text(rates.upload)}</p>
+    </Card>
   );
 }

@@ -6,9 +6,10 @@ import { makeFolder } from '../../../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../../runtime/files/replace-file.ts';
-import { NAMES_FILE, OPTIONS_FILE } from '../option-files.ts';
+import { OPTIONS_FILE, SETTINGS_FILE } from '../option-files.ts';
+import { NAMES_FILE } from './former-settings.ts';
 
-const FILES = [OPTIONS_FILE, NAMES_FILE];
+const FILES = [OPTIONS_FILE, NAMES_FILE, SETTINGS_FILE];
 
 /** Links do not count. */
 export function optionFilesIn(folder: string): string[] {

@@ -11,7 +11,9 @@ test('"Sent" means that every machine has it', () => {
   const labelOf = (each: DeliveryView) => deliveryLook(each, true).label;
   assert.equal(labelOf(delivery('open', 0, 0)), 'Sending');
   assert.equal(labelOf(delivery('held', 1, 2)), 'On hold');
-  assert.equal(labelOf(delivery('declined', 0, 1)), 'Not delivered');
+  assert.equal(labelOf(delivery('declined', 0, 1)), 'Declined');
+  assert.equal(labelOf(delivery('declined', 1, 2)), 'Partly declined');
+  assert.equal(labelOf(delivery('withdrawn', 0, 1)), 'Not delivered');
   assert.equal(labelOf(delivery('expired', 1, 2)), 'Partly delivered');
   assert.equal(labelOf(delivery('complete', 2, 2)), 'Sent');
 });

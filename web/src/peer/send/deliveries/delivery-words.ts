@@ -38,6 +38,9 @@ export function deliveryLook(delivery: DeliveryView, isPrivate: boolean): Look {
   if (delivery.state === 'open') return { label: isPrivate ? 'Sending' : 'Delivering', icon: 'clock', tone: 'info' };
   if (delivery.state === 'incomplete') return { label: 'Incomplete', icon: 'warning', tone: 'warning' };
   if (delivery.state === 'held') return { label: 'On hold', icon: 'pause', tone: 'warning' };
+  if (delivery.state === 'declined') {
+    return { label: delivery.done === 0 ? 'Declined' : 'Partly declined', icon: 'cross', tone: 'warning' };
+  }
   return { label: delivery.done === 0 ? 'Not delivered' : 'Partly delivered', icon: 'warning', tone: 'warning' };
 }
 

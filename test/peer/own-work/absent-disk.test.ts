@@ -96,7 +96,7 @@ describe('a follower waits for its disk', { skip: userStageMissing, concurrency:
       let peer = await stage.peer(...(state === 'whole' ? [] : SLOWLY));
       const restart = async () => {
         await peer[Symbol.asyncDispose]();
-        peer = await stage.peer();
+        peer = await stage.peer('--download-rate', '0');
       };
       const listed = async () => {
         await sleep(LIST_PAUSE_MS);

@@ -4,7 +4,6 @@ import { useId, useRef, useState } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { Icon } from '../../components/icon.tsx';
-import { Name } from '../../components/text.tsx';
 import { downloadTorrent } from '../peer-actions.ts';
 
 interface TorrentFilesProps {
@@ -73,7 +72,7 @@ function OutcomeLine({ outcome }: { outcome: Outcome }) {
       <Icon name={isAdded ? 'check' : 'error'} size={14} />{' '}
       <span class="wrap">
         <strong>
-          <Name value={outcome.file} />
+          <bdi>{outcome.file}</bdi>
         </strong>{' '}
         {isAdded ? 'was added.' : `was not added: ${outcome.problem}`}
       </span>

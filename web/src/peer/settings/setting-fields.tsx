@@ -77,7 +77,7 @@ export function startFields({ port, downloads, shareFolder, settings }: StatusWi
       disabled: settings.configured.includes('port'),
       hint: (
         <>
-          The peer listens on port {port} now, for TCP and UDP.{' '}
+          The peer listens on port {port} now.{' '}
           {settings.port !== 0 && settings.port !== port && (
             <strong>It moves to port {settings.port} at its next start.</strong>
           )}

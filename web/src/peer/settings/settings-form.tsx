@@ -46,7 +46,10 @@ export function SettingsForm({ fields, saved }: SettingsFormProps) {
     setBusy(true);
     setFailure(undefined);
     try {
-      peer.status.value = await send<PeerStatus>('PATCH', '/api/v1/peer/settings', Object.fromEntries(change));
+      const before = peer.status.peek();
+      const status = await send<PeerStatus>('PATCH', '/api/v1/peer/settings', Object.fromEntries(change));
+      // An event that came meanwhile may be newer than the reply.
+      if (peer.status.peek() === before) peer.status.value = status;
       // Keep what the user has typed since.
       setTyped((now) => (now === typed ? {} : now));
       toast(saved);

@@ -98,7 +98,7 @@ export function acceptDrops(): void {
     isDragging.value = false;
     if (path.value === '/settings') return toast('Nothing was shared. To use a key file, press “Load a key”', 'danger');
     // These pages show machines or private contents. A drop that misses its machine must not make a file public.
-    if (path.value === '/' || path.value.startsWith('/downloads/')) {
+    if (path.value === '/' || /^\/(?:downloads|contents)\//.test(path.value)) {
       toast('Nothing was sent. Drop it on a machine nearby, or on the page “Share” to make it public', 'danger');
       return;
     }

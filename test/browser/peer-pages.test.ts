@@ -269,7 +269,7 @@ test('the page can set rate limits, and shows a chart of the received data', { s
     await field.press('Enter');
     await applied;
     await page.goBack();
-    await page.getByText('Download: 1.5 MiB/s').waitFor();
+    await page.getByText('Download: 1.50 MiB/s').waitFor();
     await assertAccessible(page);
   });
   const reply = await fetch(`${commonDaemon.url}api/v1/peer`);

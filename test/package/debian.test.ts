@@ -165,7 +165,11 @@ test('`service` runs a peer at login, and never claims to if it does not', { ski
   assert.throws(() => service('install', '--downloads', '/root/films'), /installed, but its peer did not start/);
   assert.throws(() => service('status'), { status: 1, stdout: /is not running/ });
   writeFileSync(join(system.path, 'home/ann/peer.toml'), '[peer]\napi-port = 7171\nupload-folder = "~/dropped"\n');
-  const told = asAnn('env', '--chdir=/home/ann', 'swarmkeeper', 'service', 'install', '--config', 'peer.toml');
+  const options = ['--config', 'peer.toml', '--label', 'lab'];
+  const told = asAnn('env', '--chdir=/home/ann', 'swarmkeeper', 'service', 'install', ...options);
+  // The label is a setting, which the pages may change. The folder of the failed start is not kept.
+  assert.match(told, /^Labels: +lab$/m);
+  assert.doesNotMatch(asAnn('cat', `/${unit}`), /--label/);
   assert.match(told, /^The service is running\. It starts at login\.\nShare and download: .*:7171\/$/m);
   assert.ok(has('home/ann/dropped'));
   assert.ok(has('home/ann/Downloads'));

@@ -1,8 +1,7 @@
 // The peer as a whole: its tracker and folders, its rate limits, and the bytes that it has transferred.
 
 import { z } from 'zod';
-import { MAX_SAMPLES } from '../../sharing/base/limits.ts';
-import { HIGHEST_PORT, SETTING_NAMES } from '../../sharing/base/settings.ts';
+import { HIGHEST_PORT, MAX_SAMPLES } from '../../sharing/base/limits.ts';
 import { bytes } from './field-schemas.ts';
 import { CodesSchema } from './send/code-schemas.ts';
 
@@ -34,12 +33,23 @@ const seedRatio = z.number().min(0).meta({
 const seedSeconds = z.int().min(0).meta({
   description: 'An item without limits of its own stops seeding after this long; 0 for no limit',
 });
+const SettingNameSchema = z.enum([
+  'name',
+  'labels',
+  'port',
+  'downloads',
+  'uploadRate',
+  'downloadRate',
+  'seedRatio',
+  'seedSeconds',
+]);
+export type SettingName = z.infer<typeof SettingNameSchema>;
 const SettingsSchema = z.object({
   port,
   downloads,
   seedRatio,
   seedSeconds,
-  configured: z.array(z.enum(SETTING_NAMES)).meta({
+  configured: z.array(SettingNameSchema).meta({
     description: "The settings that each start takes from a configuration file, a variable or the service's definition",
   }),
   hostName: z.string().meta({ description: 'The name of the machine, unless the user has chosen one' }),

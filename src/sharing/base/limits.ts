@@ -7,6 +7,7 @@ export const SAMPLE_MS = 1_000;
 /** Maximum number of transfer samples: the last ten minutes. */
 export const MAX_SAMPLES = 600;
 
+export const HIGHEST_PORT = 65_535;
 /** TCP port of links, unless it is taken or the user chooses another. */
 export const DEFAULT_LINK_PORT = 7071;
 

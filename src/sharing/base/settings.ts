@@ -1,4 +1,4 @@
-// The settings of the user's lasting peer. Import nothing here, so that the pages can bundle this file.
+// The settings of the user's lasting peer.
 
 /** For each limit, 0 means none. */
 export interface Settings {
@@ -29,6 +29,3 @@ export const DEFAULT_SETTINGS: Settings = {
   seedRatio: 0,
   seedSeconds: 0,
 };
-
-export const SETTING_NAMES = Object.keys(DEFAULT_SETTINGS) as readonly SettingName[];
-export const HIGHEST_PORT = 65_535;

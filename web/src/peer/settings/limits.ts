@@ -1,6 +1,6 @@
 // Reads and formats the numbers of the settings. An empty field and 0 both mean none. Pure, so that it can be tested.
 
-import { HIGHEST_PORT } from '../../../../src/sharing/base/settings.ts';
+import { HIGHEST_PORT } from '../../../../src/sharing/base/limits.ts';
 
 export const MIB = 1024 * 1024;
 export const HOUR_SECONDS = 3_600;

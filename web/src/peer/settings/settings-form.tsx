@@ -3,8 +3,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { PeerStatus, SettingsChangeView } from '../../../../src/api/peer/peer-schemas.ts';
-import type { SettingName } from '../../../../src/sharing/base/settings.ts';
+import type { PeerStatus, SettingName, SettingsChangeView } from '../../../../src/api/peer/peer-schemas.ts';
 import { type ApiFailure, send } from '../../api/api-client.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';

@@ -1,1 +1,0 @@
-export type { SeedingLimits } from '../base/seeding.ts';

@@ -12,6 +12,7 @@ const USER_RECORDS = '^src/tracker/base/user-records\\.ts$';
 const PEER_LIMITS = '^src/sharing/base/limits\\.ts$';
 /** Pages and commands say in the same words what a copy lacks. */
 const LACKS = '^src/peer/base/lacks\\.ts$';
+const RATIO = '^src/sharing/base/ratio\\.ts$';
 /** The numbers of an instance's events. It imports nothing. */
 const EVENT_LIMITS = '^src/api/event-limits\\.ts$';
 /** The types of the library. It imports nothing, so that the package needs no other declarations. */
@@ -111,6 +112,7 @@ module.exports = {
           CATALOGUE,
           PEER_LIMITS,
           LACKS,
+          RATIO,
           VISIBLE_TEXT,
           SHOWN_VALUES,
           ADDRESS,

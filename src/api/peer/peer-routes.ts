@@ -82,8 +82,8 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
           isUnattended: true,
           isConfined: !(await isOwnUser(request)),
         };
-        // A web server may be slow to send a torrent or a list. Those requests have their own limits.
-        if (isWebUrl(text)) reply.raw.setTimeout(0);
+        // A web server may be slow to send a torrent or a list, and the files of another torrent may be hashed first.
+        if (isWebUrl(text) || isTorrentPath(text)) reply.raw.setTimeout(0);
         const download = await peer.get(what, { ...options, ...how }).catch(refuse);
         const status = await peer.status(awaitedId(download, options.follow));
         return reply.status(201).send(withWarnings(status, download.warnings));

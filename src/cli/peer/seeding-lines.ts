@@ -26,12 +26,6 @@ export function hasTypedLimits(): boolean {
   return isTyped('--seed-ratio') || isTyped('--seed-time');
 }
 
-/** Rounds down, so that a limit is never shown as reached before it is. */
-export function shownRatio({ totals, bytesDone }: ContentStatus): string {
-  if (!totals?.uploaded || bytesDone === 0) return '-';
-  return (Math.floor((100 * totals.uploaded) / bytesDone) / 100).toFixed(2);
-}
-
 export function shownSeedingTime({ totals }: ContentStatus): string {
   const seconds = totals?.seedingSeconds ?? 0;
   const [unit, size] = UNITS.find(([, size]) => seconds >= size) ?? ['s', 1];

@@ -223,7 +223,10 @@ export class LocalPeer implements PeerControl {
   }
 
   async resume(id: string, asked: ResumeOptions = {}): Promise<void> {
-    const [first, ...others] = this.sha1sOf(id);
+    const all = this.sha1sOf(id);
+    // The end of an item's pause must not lift the limit of one of its torrents.
+    const unfinished = all.filter((sha1) => !this.#peer.contents.get(sha1)?.hasFinishedSeeding);
+    const [first, ...others] = unfinished.length > 0 ? unfinished : all;
     const status = this.#statuses.get(first);
     // Like the end of a pause, a new network does not ask for the files that the user has modified.
     const options = status && isAway(status) && !asked.overwrite ? { ...asked, keepEdits: true } : asked;

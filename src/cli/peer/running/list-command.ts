@@ -7,6 +7,7 @@ import { machineFolder } from '../../../sharing/base/data-folder/peer-folder.ts'
 import { type RunningCommand, runningCommands } from '../../../sharing/base/data-folder/running-commands.ts';
 import { isAway, listedEntries, pathOf, presentVersions, withCopies } from '../../../sharing/base/listed-entries.ts';
 import type { ContentStatus } from '../../../sharing/base/peer-control.ts';
+import { shownRatio } from '../../../sharing/base/ratio.ts';
 import { isIncomplete, lacksInWords } from '../../../sharing/items/share/left-out.ts';
 import { endsTheWait, hasFailed, isGone, wantsNothing } from '../../../sharing/items/status/completion.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
@@ -14,7 +15,7 @@ import { type Column, formatBytes, tableLines, tableRoom, unlessEmpty } from '..
 import { canBeCopied } from '../../terminal/text-width.ts';
 import { handInLines } from '../classroom/hand-in-lines.ts';
 import { busyLines, followingLines, followingState } from '../follow/listed-following.ts';
-import { shownRatio, shownSeedingTime } from '../seeding-lines.ts';
+import { shownSeedingTime } from '../seeding-lines.ts';
 import { deliveryCount, deliveryLines, deliveryState } from '../send/delivery-lines.ts';
 import { shortSha1 } from '../short-sha1.ts';
 import { keptReport } from '../view/kept-lines.ts';

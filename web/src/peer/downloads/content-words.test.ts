@@ -166,6 +166,17 @@ test('creates a magnet link for any name', () => {
   );
 });
 
+test('a magnet link has the trackers of its torrent, except those with a passkey', () => {
+  const trackers = [
+    { url: 'udp://192.0.2.1:6969', isCluster: true },
+    { url: 'https://site.test/***/announce' },
+    { url: 'https://site.test/announce?passkey=***' },
+    { url: 'udp://open.test:1337/announce' },
+  ];
+  const link = magnetLink({ sha1: SHA1, name: null, trackers });
+  assert.deepEqual(new URL(link).searchParams.getAll('tr'), ['udp://open.test:1337/announce']);
+});
+
 test('a sent original that the user has changed does not look like a download', () => {
   const changed = content({ isShared: true, sentBy: 'teacher', size: 900 });
   assert.deepEqual([stateOf(changed).label, amountOf(changed), isFinished(changed)], ['Changed', '900 B', true]);

@@ -11,6 +11,8 @@ import { deliveryLook, isPending } from '../send/deliveries/delivery-words.ts';
 import { hasEdits } from './edit-words.ts';
 import { lacksTorrent, urlLook } from './url-words.ts';
 
+/** It stands for a possible passkey in a tracker's URL. */
+const MASK = '***';
 const STALLED_LOOK: Look = { label: 'Waiting', icon: 'clock', tone: 'warning' };
 
 /** Returns whether the files of a content are known and wait for the user's choice. */
@@ -102,6 +104,7 @@ export function stateOf(content: PeerContentView): Look {
       return { label: 'Sharing', icon: 'share', tone: 'ok' };
     case 'paused':
       if (reason !== null) return { label: 'Stopped', icon: 'error', tone: 'danger' };
+      if (content.hasFinishedSeeding) return { label: 'Finished', icon: 'check', tone: 'neutral' };
       if (isGone(content)) return { label: 'Moved', icon: 'contents', tone: 'neutral' };
       if (isUndecided(content)) return { label: 'Not started', icon: 'contents', tone: 'neutral' };
       return { label: 'Paused', icon: 'pause', tone: 'neutral' };
@@ -183,9 +186,15 @@ function fold(text: string): string {
   return text.normalize().toLowerCase();
 }
 
-/** Returns a magnet link (BEP 9). It names no tracker, because peers in the network find the cluster themselves. */
-export function magnetLink({ sha1, name }: Pick<PeerContentView, 'sha1' | 'name'>): string {
-  return `magnet:?xt=urn:btih:${sha1}${name === null ? '' : `&dn=${encodeURIComponent(name.toWellFormed())}`}`;
+/**
+ * Returns a magnet link (BEP 9). It leaves out each tracker whose URL may have a passkey, and the cluster, which peers in
+ * the network find themselves.
+ */
+export function magnetLink({ sha1, name, trackers = [] }: Pick<PeerContentView, 'sha1' | 'name' | 'trackers'>): string {
+  const open = trackers.filter(({ url, isCluster }) => !isCluster && !url.includes(MASK));
+  const field = (key: string, value: string) => `&${key}=${encodeURIComponent(value.toWellFormed())}`;
+  const urls = open.map(({ url }) => field('tr', url)).join('');
+  return `magnet:?xt=urn:btih:${sha1}${name === null ? '' : field('dn', name)}${urls}`;
 }
 
 /** Returns whether its sender has replaced an earlier version since this peer started. A hand-in is no correction. */

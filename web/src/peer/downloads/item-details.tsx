@@ -2,6 +2,7 @@
 // stays in view while a download is unfinished.
 
 import type { ReadonlySignal } from '@preact/signals';
+import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
@@ -9,6 +10,7 @@ import { Card, Fact, Facts } from '../../components/card.tsx';
 import { CopyButton, Sha1 } from '../../components/text.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
+import { peer } from '../live/peer-live.ts';
 import { recheck } from '../peer-actions.ts';
 import { ChunksCard } from './chunks-card.tsx';
 import { type ContentLive, useContentLive } from './content-live.ts';
@@ -16,8 +18,12 @@ import { isEndangered, isFinished, isUndecided, magnetLink, wrongPieces } from '
 import { hasEdits } from './edit-words.ts';
 import { PeersCard } from './peers-card.tsx';
 import { PiecesCard } from './pieces-card.tsx';
+import { SeedingCard } from './seeding-card.tsx';
 import { TrackersCard } from './trackers-card.tsx';
 import { WebSeedsCard } from './web-seeds-card.tsx';
+
+/** As many as `list` shows. */
+const SHOWN_DIGITS = 10;
 
 export function ItemDetails(props: { content: ReadonlySignal<PeerContentView>; isUnfinished: boolean }) {
   const { content, isUnfinished } = props;
@@ -47,7 +53,7 @@ export function ItemDetails(props: { content: ReadonlySignal<PeerContentView>; i
               <TorrentFacts content={content} live={live} />
             </Card>
             <PeersCard name={name} live={live} />
-            <TrackersCard content={content} />
+            <Torrents content={content} />
             <WebSeedsCard content={content} />
             {!isUnfinished && pieces}
             <ChunksCard content={content} />
@@ -58,10 +64,22 @@ export function ItemDetails(props: { content: ReadonlySignal<PeerContentView>; i
   );
 }
 
+/** Each torrent for the item's files has its own totals and trackers. */
+function Torrents({ content }: { content: ReadonlySignal<PeerContentView> }) {
+  const torrents = peer.torrentsOf(content.value);
+  const suffixOf = ({ sha1 }: PeerContentView) => (torrents.length > 1 ? ` of ${sha1.slice(0, SHOWN_DIGITS)}` : '');
+  return torrents.map((each) => (
+    <Fragment key={each.sha1}>
+      <SeedingCard content={each} suffix={suffixOf(each)} />
+      <TrackersCard content={each} suffix={suffixOf(each)} />
+    </Fragment>
+  ));
+}
+
 function TorrentFacts({ content, live }: { content: ReadonlySignal<PeerContentView>; live: ContentLive }) {
-  const { sha1, name, isPrivate, sentBy, downloaded, uploaded, reused } = content.value;
+  const { sha1, isPrivate, sentBy, downloaded, uploaded, reused } = content.value;
   const map = live.map.value;
-  const magnet = magnetLink({ sha1, name });
+  const magnet = magnetLink(content.value);
   const damaged = wrongPieces(content.value);
   return (
     <Facts>
@@ -78,7 +96,7 @@ function TorrentFacts({ content, live }: { content: ReadonlySignal<PeerContentVi
         </Fact>
       )}
       {isFinished(content.value) && downloaded + uploaded > 0 && (
-        <Fact label="Traffic">
+        <Fact label="Traffic in this run">
           {formatBytes(downloaded)} downloaded, {reused ? `${formatBytes(reused)} reused, ` : ''}
           {formatBytes(uploaded)} uploaded
         </Fact>

@@ -1,4 +1,3 @@
-import type { ReadonlySignal } from '@preact/signals';
 import type { PeerContentView, TrackerView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Card } from '../../components/card.tsx';
 import { DataTable, type TableColumn } from '../../components/data-table.tsx';
@@ -7,14 +6,14 @@ import { formatPlural } from '../../formatting/numbers.ts';
 import { TallBox } from '../tall-box.tsx';
 
 /** What each tracker has last said about an item. Nothing if it has none. */
-export function TrackersCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { trackers = [], name, sha1 } = content.value;
+export function TrackersCard({ content, suffix }: { content: PeerContentView; suffix: string }) {
+  const { trackers = [], name, sha1 } = content;
   if (trackers.length === 0) return null;
   // Two URLs may differ only in their passkeys, which are not shown.
   const rows = trackers.map((tracker, place) => ({ ...tracker, place }));
   return (
-    <Card title="Trackers" flush>
-      <TallBox label="List of trackers">
+    <Card title={`Trackers${suffix}`} flush>
+      <TallBox label={`List of trackers${suffix}`}>
         <DataTable
           caption={`Trackers of ${name ?? sha1}`}
           columns={COLUMNS}

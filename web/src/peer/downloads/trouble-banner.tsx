@@ -44,6 +44,13 @@ export function TroubleBanner({ content }: { content: ReadonlySignal<PeerContent
     );
   }
   if (following && problemOf(following)) return <FollowingProblem following={following} />;
+  if (content.value.hasFinishedSeeding) {
+    return (
+      <Banner tone="info" title="Finished seeding">
+        It has reached its seeding limit, and its files stay. Resume removes that limit. To raise it, open Details.
+      </Banner>
+    );
+  }
   // An edit stops a watched content only until it is published.
   if (reason !== null && !following) {
     return (

@@ -42,6 +42,8 @@ export class PeerState {
   readonly #versions = new Map<string, Map<string, PeerContentView>>();
   /** `keyOf` by sha1. */
   readonly #keys = new Map<string, string>();
+  /** When the status of each sha1 arrived. */
+  readonly #receivedMs = new Map<string, number>();
   /** `keyOf` by the other names that the peer accepts: earlier sha1s of a followed path, and earlier IDs. */
   readonly #former = new Map<string, string>();
 
@@ -57,6 +59,21 @@ export class PeerState {
   /** Returns what the user has sent privately under this ID, even if the path was received or is shared too. */
   sent(id: string): ReadonlySignal<PeerContentView> | undefined {
     return this.#contents.get(id + SENT);
+  }
+
+  /** Returns all torrents that seed the files of an item, the oldest first. The item's signal says when they change. */
+  torrentsOf(item: PeerContentView): PeerContentView[] {
+    const all = [...(this.#versions.get(keyOf(item))?.values() ?? [])];
+    const areVersions = all.some(({ following, update }) => following || update?.state === 'updating');
+    return all.length > 1 && !areVersions ? all.sort(byAge) : [item];
+  }
+
+  /** Returns how long a content has been seeding. No event reports that of an idle one. */
+  seedingMs({ sha1, state, totals }: PeerContentView): number {
+    // The transfer history changes every second, and so renders the caller again.
+    const isCounting = state === 'seeding' && this.transfer.value !== undefined;
+    const sinceMs = isCounting ? Date.now() - (this.#receivedMs.get(sha1) ?? Date.now()) : 0;
+    return (totals?.seedingSeconds ?? 0) * 1_000 + sinceMs;
   }
 
   snapshot({ peer, contents, shares, offers, transfer }: PeerSnapshot): void {
@@ -100,6 +117,7 @@ export class PeerState {
       const key = this.#keys.get(sha1);
       if (key === undefined) return;
       this.#keys.delete(sha1);
+      this.#receivedMs.delete(sha1);
       this.#versions.get(key)!.delete(sha1);
       touched.add(key);
     };
@@ -115,6 +133,7 @@ export class PeerState {
       if (following) this.#former.set(sha1, key);
       if (web) this.#former.set(web.id, key);
       this.#keys.set(sha1, key);
+      this.#receivedMs.set(sha1, Date.now());
       this.#versions.set(key, (this.#versions.get(key) ?? new Map()).set(sha1, content));
       touched.add(key);
     }
@@ -131,20 +150,28 @@ export class PeerState {
   #show(key: string): boolean {
     const versions = [...(this.#versions.get(key)?.values() ?? [])];
     // After a restart, the peer lists them in another order.
-    versions.sort((a, b) => (a.added ?? 0) - (b.added ?? 0));
+    versions.sort(byAge);
+    // An item has finished seeding only when all its torrents have.
+    const unfinished = versions.filter(({ hasFinishedSeeding }) => !hasFinishedSeeding);
     const shown =
       versions.find(({ sha1, following }) => sha1 === following?.sha1) ??
-      versions.findLast(({ isPrivate }) => !isPrivate) ??
+      unfinished.findLast(({ isPrivate }) => !isPrivate) ??
+      unfinished.at(-1) ??
       versions.at(-1);
     if (!shown) {
       this.#versions.delete(key);
       return this.#contents.delete(key);
     }
     const known = this.#contents.get(key);
-    if (known) known.value = shown;
+    // A copy, because another of its torrents may be the one that has changed.
+    if (known) known.value = shown === known.peek() ? { ...shown } : shown;
     else this.#contents.set(key, signal(shown));
     return !known;
   }
+}
+
+function byAge(a: PeerContentView, b: PeerContentView): number {
+  return (a.added ?? 0) - (b.added ?? 0);
 }
 
 function keyOf(content: PeerContentView): string {

@@ -57,7 +57,7 @@ export function limitFields({ rates, settings }: StatusWithSettings): SettingFie
       read: readHours,
       advice: 'Enter a number of hours, or 0 for no limit.',
       placeholder: NO_LIMIT,
-      hint: 'Both seeding limits apply to items without limits of their own. The files stay.',
+      hint: 'Both seeding limits apply to downloads without limits of their own. The files stay.',
     },
   ];
 }

@@ -142,7 +142,8 @@ async function handOver(
   if (isPaused && !hasFailed(content) && !content.following) await peer.resume(id);
   const isUnchecked =
     options.publisher !== undefined && !(await isFromPublisher(download, options.publisher, Scope.root()));
-  content = await peer.status(id);
+  const isChanged = isPaused || (isPartlyWanted && wantsAll) || options.publisher !== undefined;
+  if (isChanged) content = await peer.status(id);
   if (hasFailed(content)) throw reportPause(content, view);
   if (isUnchecked)
     view.warn(

@@ -47,9 +47,12 @@ export async function getToFolder(
   if (options.background) {
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
     const { addInBackground } = await import('./get-in-background.ts');
-    await withBackgroundPeer(options, peerSettings(command, null, 'given'), (peer, view) =>
-      forEach(wanted, view, async (text) => await addInBackground(peer, text, optionsFor(text), view), ADDED_TOGETHER),
-    );
+    await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer, view) => {
+      // Keeps the stream of events open. Each new one would begin with the whole list.
+      if (wanted.length > ADDED_TOGETHER) peer.on(() => {});
+      const add = async (text: string) => await addInBackground(peer, text, optionsFor(text), view);
+      await forEach(wanted, view, add, ADDED_TOGETHER);
+    });
     return;
   }
   const signalled = stopSignal();

@@ -7,18 +7,20 @@ import { passInfo } from '../base/content-info.ts';
 import type { PeerDatabase } from '../database/database.ts';
 import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../database/version-records.ts';
 import { type ContentToOpen, notOpen, type OpenedContent } from '../messages/storage-messages.ts';
+import { AppliedManifest } from '../pieces/applied-manifest.ts';
 import { PieceStore } from '../pieces/piece-store.ts';
 import { type Opener, openParts } from './open-parts.ts';
 import { type ContentParts, WritableContent, type Writer } from './writable-content.ts';
 
 /** Other processes cannot write to the database while a share of at most this size is synced. */
 const SMALL_SHARE_BYTES = 1 << 20;
-/** Unused shares become dormant when there are this many, so that they need only one transaction. */
+/** Unused contents become dormant when there are this many, so that they need only one transaction. */
 export const DORMANT_TOGETHER = 128;
 
-/** A complete share without its `PieceStore`, which takes most of its memory. Its rows are as after a clean stop. */
-interface DormantShare {
-  readonly parts: Omit<ContentParts, 'store'>;
+/** A complete file without its `PieceStore`, which takes most of its memory. Its rows are as after a clean stop. */
+interface DormantContent {
+  readonly parts: Omit<ContentParts, 'store' | 'applied'>;
+  readonly isDownload: boolean;
   /** In which its files were verified. */
   readonly states: StateTable;
 }
@@ -29,10 +31,10 @@ export class OpenContents {
   readonly #opener: Opener;
   /** By sha1. */
   readonly #open = new Map<string, WritableContent>();
-  /** The sha1s of the complete shares in `#open` that no call has needed since they were opened. */
+  /** The sha1s of the complete files in `#open` that no call has needed since they were opened. */
   readonly #unused = new Set<string>();
   /** By sha1. For callers they are still open, and `find` brings them back. */
-  readonly #dormant = new Map<string, DormantShare>();
+  readonly #dormant = new Map<string, DormantContent>();
   /** The number of open contents in each place. */
   readonly #places = new Map<string, number>();
   /** See `expectInstall`. */
@@ -115,7 +117,8 @@ export class OpenContents {
     this.#dormant.delete(sha1);
     this.#open.set(sha1, new WritableContent(this.#writer, parts));
     const isOriginal = opened.isShared && wanted.purpose !== 'get' && database.sharedAs(sha1) === 'originals';
-    if (isOriginal && opened.isSettled && !info.isFolder) this.#unused.add(sha1);
+    const isDownload = parts.applied !== undefined && wanted.purpose === 'resume';
+    if ((isOriginal || isDownload) && opened.isSettled && !info.isFolder) this.#unused.add(sha1);
     else this.#unused.delete(sha1);
     return opened;
   }
@@ -131,12 +134,12 @@ export class OpenContents {
       database.withoutSyncs(() => database.together(close));
     } catch (error) {
       // The stores still work. Without the record of a clean stop, the next start hashes their files again.
-      scope.logger.warn({ err: error }, 'cannot save the state of idle shares');
+      scope.logger.warn({ err: error }, 'cannot save the state of idle contents');
       return;
     }
-    for (const { store, ...parts } of unused) {
+    for (const { store, applied, ...parts } of unused) {
       this.#open.delete(parts.sha1);
-      this.#dormant.set(parts.sha1, { parts, states: store.provenStates() });
+      this.#dormant.set(parts.sha1, { parts, isDownload: applied !== undefined, states: store.provenStates() });
     }
   }
 
@@ -145,8 +148,13 @@ export class OpenContents {
     const dormant = this.#dormant.get(sha1);
     if (!dormant) return undefined;
     const { files, info } = dormant.parts;
-    const store = PieceStore.open({ database: this.#writer.database, files, info, carried: dormant.states });
-    const content = new WritableContent(this.#writer, { ...dormant.parts, store });
+    const { database } = this.#writer;
+    const { calls } = this.#opener;
+    const store = PieceStore.open({ database, files, info, carried: dormant.states });
+    const applied = dormant.isDownload
+      ? new AppliedManifest({ database, store, info, folder: files.folder, calls })
+      : undefined;
+    const content = new WritableContent(this.#writer, { ...dormant.parts, store, applied });
     this.#dormant.delete(sha1);
     this.#open.set(sha1, content);
     return content;

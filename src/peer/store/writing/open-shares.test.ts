@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync, StatementSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
@@ -84,4 +84,33 @@ test('a dormant share notices edits, keeps its file, and needs no work at a stop
   assert.deepEqual(database.tail(edited), [0]);
   assert.deepEqual(database.tail(unused), []);
   assert.equal(database.knownFiles(unused).isClean, true);
+});
+
+test('a dormant download notices edits, and deletes only its unchanged file', async (t) => {
+  const { folder, contents, hash, open } = setUp(t);
+  const sha1s: string[] = [];
+  for (let number = 0; number <= DORMANT_TOGETHER; number++) {
+    const { sha1, metainfo } = await hash(`${number}`);
+    rmSync(join(folder, `${number}`));
+    open({ sha1, folder, metainfo, purpose: 'get' });
+    const download = contents.find(sha1)!;
+    await download.claim({});
+    await download.write([{ piece: 0, bytes: Buffer.from(`${number}`), isRight: undefined, isCold: false }]);
+    await download.finish(true);
+    contents.close(sha1);
+    assert.ok(open({ sha1, folder, metainfo, purpose: 'resume' }).isSettled);
+    sha1s.push(sha1);
+  }
+  const [unchanged, edited, replaced, deleted] = sha1s;
+  writeFileSync(join(folder, '1'), 'x');
+  for (const name of ['2', '3']) rmSync(join(folder, name));
+  writeFileSync(join(folder, '2'), 'y');
+  const wakes = t.mock.method(PieceStore, 'open');
+  assert.deepEqual((await contents.find(deleted)!.finish(true)).changed, [0]);
+  for (const sha1 of [unchanged, edited, replaced]) await contents.remove(sha1, true);
+  assert.equal(wakes.mock.callCount(), 4);
+  assert.deepEqual(
+    ['0', '1', '2'].map((name) => existsSync(join(folder, name))),
+    [false, true, true],
+  );
 });

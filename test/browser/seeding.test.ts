@@ -34,6 +34,7 @@ test('the page of an item sets its limits, and removes one of two torrents', { s
     await assertAccessibleIn(page, [{ colorScheme: 'light', width: 390 }]);
     assert.equal(await page.getByText('Finished seeding').count(), 0);
     await button('Remove this torrent').first().click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
     await page.getByText('Torrent removed').waitFor();
     assert.deepEqual(
       (await peer.contents()).map(({ sha1 }) => sha1),

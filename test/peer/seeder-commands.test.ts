@@ -1,7 +1,7 @@
 // A seeder's totals, limits and disks, through the commands.
 
 import assert from 'node:assert/strict';
-import { existsSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { assertFiles } from '../../src/peer/content/testing/test-managers.ts';
 import { readOtherDatabase } from '../../src/peer/store/database/stored-downloads.ts';
@@ -64,7 +64,14 @@ describe('a seeder', { skip: userStageMissing, concurrency: 2 }, () => {
     assert.match((await command('list')).stdout, /content +finished +100 %/);
     assert.match((await command('resume', 'content', '--seed-time', '1s')).stderr, /has reached its seeding limits/);
     assert.equal((await command('resume', 'content')).code, 0);
-    assert.equal((await listed())[0].state, 'seeding');
+    await command('resume', 'content', '--seed-ratio', '2');
+    await add(saved('b.torrent', { isPrivate: true }));
+    assert.equal((await command('list')).stdout.match(/^content .* [0-9a-f]{10} /gm).length, 2);
+    await command('remove', '--finished');
+    assert.deepEqual(
+      (await listed()).map(({ state, isPrivate }) => [state, isPrivate]),
+      [['seeding', false]],
+    );
   });
 
   test('deletes no files while a command seeds them for another torrent', async (t) => {
@@ -79,7 +86,7 @@ describe('a seeder', { skip: userStageMissing, concurrency: 2 }, () => {
   });
 
   test('resumes its downloads and shares when their disk is mounted, except the paused ones', async (t) => {
-    const { stage, site, command, saved, add, listed } = await open(t);
+    const { stage, site, command, saved, get, add, listed } = await open(t);
     stage.mountDisk('disk');
     stage.bind('disk', 'out');
     const first = await stage.peer();
@@ -96,7 +103,10 @@ describe('a seeder', { skip: userStageMissing, concurrency: 2 }, () => {
     run('umount', stage.path('out'));
     await stage.peer();
     for (const { reason } of await listed()) assert.match(reason, /is not mounted/);
-    assert.ok(!existsSync(stage.path('out/deep')));
+    assert.match((await command('list')).stdout, /mount the disk again, and it resumes by itself/);
+    const refused = await get(saved('new.torrent', { isPrivate: true }), '--background').ended();
+    assert.deepEqual([refused.code, /is not mounted/.test(refused.stderr)], [1, true]);
+    assert.deepEqual(readdirSync(stage.path('out')), []);
     run('mount', '--bind', stage.path('disk'), stage.path('out'));
     await waitFor('the disk', async () =>
       (await listed()).every(({ reason, state }) => !reason && state !== 'checking'),

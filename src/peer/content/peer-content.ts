@@ -143,11 +143,11 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   }
 
   /**
-   * The code of a problem with its open files. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see
+   * The code of a problem with its open files, or with their disk. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see
    * `ContentList.resume`.
    */
   get reasonCode(): string | undefined {
-    return this.#download && problemOf(this.#loop.state)?.code;
+    return this.#download || this.lacksDisk ? problemOf(this.#loop.state)?.code : undefined;
   }
 
   /** The absolute paths of the user's files that stop it, and that `overwrite` would replace. */

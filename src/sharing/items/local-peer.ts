@@ -115,6 +115,7 @@ export class LocalPeer implements PeerControl {
     this.#memory =
       options.user && new UserMemory(options.user, peer.paths.entries, () => this.watchStatuses(), this.#scope);
     peer.contents.on(this.#tell);
+    this.#events.on(this.#recheckOthers);
     for (const { sha1 } of peer.contents.all) this.#tell(sha1);
   }
 
@@ -223,7 +224,7 @@ export class LocalPeer implements PeerControl {
   }
 
   async resume(id: string, asked: ResumeOptions = {}): Promise<void> {
-    const all = this.sha1sOf(id);
+    const all = this.#torrentsOf(id)?.map(({ sha1 }) => sha1) ?? this.sha1sOf(id);
     // The end of an item's pause must not lift the limit of one of its torrents.
     const unfinished = all.filter((sha1) => !this.#peer.contents.get(sha1)?.hasFinishedSeeding);
     const [first, ...others] = unfinished.length > 0 ? unfinished : all;
@@ -499,6 +500,22 @@ export class LocalPeer implements PeerControl {
     }
     await this.#peer.paths.resume(sha1, options);
   }
+
+  /** Returns the downloads that seed the files of one entry, the oldest first; undefined unless there are several. */
+  #torrentsOf(id: string): PeerContent[] | undefined {
+    const entry = this.#peer.paths.entries.get(id);
+    const contents = entry?.next === undefined ? (entry?.contents ?? []) : [];
+    const areSeveral = contents.length > 1 && contents.every(({ download }) => download?.isShared === false);
+    return areSeveral ? contents.sort((a, b) => (a.addedMs ?? 0) - (b.addedMs ?? 0)) : undefined;
+  }
+
+  /** A file that one torrent has fetched again is back for the others too. */
+  readonly #recheckOthers = (event: PeerEvent): void => {
+    const torrents = event.type === 'done' ? this.#torrentsOf(event.content.id) : undefined;
+    // A failure stops that content, and its status says why.
+    for (const content of torrents ?? [])
+      if (content.download!.userModified.length > 0) content.recheck().catch(() => {});
+  };
 
   #requireUnused(id: string): void {
     const statuses = this.sha1sOf(id).flatMap((sha1) => this.#statuses.get(sha1) ?? []);

@@ -1,7 +1,7 @@
 // A second torrent file or link for a known info hash, and a second info hash for known files.
 
 import assert from 'node:assert/strict';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { assertFiles } from '../../peer/content/testing/test-managers.ts';
 import { readMetainfo } from '../../peer/store/base/local-metainfo.ts';
@@ -151,6 +151,20 @@ for (const [difference, options] of Object.entries(SAME_FILES)) {
     assertFiles(stage.folder, stage.site.content);
   });
 }
+
+test('a resume fetches a deleted file with the first torrent, and both seed it again', async (t) => {
+  const stage = await open(t);
+  const { site } = stage;
+  const { id } = await stage.get(site.torrent({ isPrivate: true }));
+  await stage.get(site.torrent({ isPrivate: true, pieceLength: 4 * PIECE_BYTES, hasWebSeed: false }));
+  rmSync(stage.room.path('seeds/content/1'));
+  await stage.restart();
+  await waitFor('both to notice', async () => (await stage.peer.list()).every(({ taken }) => taken));
+  await stage.peer.resume(id);
+  const isWhole = ({ state, bytesDone, size }) => state === 'seeding' && bytesDone === size;
+  await waitFor('both to be whole', async () => (await stage.peer.list()).every(isWhole));
+  assertFiles(stage.folder, site.content);
+});
 
 test('a feed seeds the same files in place too', async (t) => {
   const stage = await open(t);

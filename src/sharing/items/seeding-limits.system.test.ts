@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { assertFiles } from '../../peer/content/testing/test-managers.ts';
+import { serve } from '../../peer/swarm/web/testing/test-web-seed.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { HOST, Room } from './testing/room.ts';
 import { TorrentSite } from './testing/torrent-site.ts';
@@ -135,12 +136,13 @@ test('a waiting magnet link keeps its limits and its selection through a restart
 test('so= that selects no file is an error', async (t) => {
   const stage = await seeder(t);
   await stage.get();
-  const leecher = await stage.room.open('leecher', 'nothing');
-  const peers = [{ host: HOST, port: stage.peer.port }];
-  await leecher.get(stage.torrent, { paused: true, files: ['nothing'] });
-  const download = await leecher.get(`magnet:?xt=urn:btih:${stage.sha1}&so=3`, { peers });
-  await leecher.resume(stage.sha1);
-  await assert.rejects(download.completed(), { code: 'NO_SUCH_FILE', message: /so=/ });
+  const { peer, room, sha1, site } = stage;
+  const link = `magnet:?xt=urn:btih:${sha1}&so=3`;
+  const error = { code: 'NO_SUCH_FILE', message: /so=/ };
+  await assert.rejects(peer.get(link), error);
+  const leecher = await room.open('leecher', 'nothing');
+  const { url } = await serve(t, (_, response) => response.end(site.torrent({ isPrivate: true }).bytes));
+  await assert.rejects((await leecher.get(`${link}&xs=${url}`)).completed(), error);
 });
 
 test('limits that make no sense are refused', async (t) => {

@@ -43,7 +43,8 @@ export async function getInBackground(
   signal: AbortSignal,
 ): Promise<void> {
   const { withBackgroundPeer } = await import('../running/background-peer.ts');
-  const sharing = isWebUrl(text) && !options.share ? '' : ', and keeps sharing it';
+  const sharing =
+    (isWebUrl(text) && !options.share) || options.seedRatio || options.seedTime ? '' : ', and keeps sharing it';
   view.warn(`your background peer has ${withoutSecrets(text)} in this folder, so it does the work${sharing}`);
   await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer) => {
     const startedMs = performance.now();

@@ -94,7 +94,7 @@ export function removeCommand() {
     .addOption(
       new Option(
         '--finished',
-        'Remove all complete downloads and deliveries; what you share, watch or follow stays',
+        'Remove all complete downloads and deliveries; what you share, watch or follow stays, and so does what has yet to reach its seeding limit',
       ).conflicts('deleteFiles'),
     )
     .option('--delete-files', 'Also delete the files that the peer downloaded, unless they were changed since')

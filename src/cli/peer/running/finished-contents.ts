@@ -5,6 +5,7 @@ import { hasFailed, isGone } from '../../../sharing/items/status/completion.ts';
 
 /**
  * Returns the complete downloads, and what was sent and has arrived everywhere. Sharing, watching, following and seeding for a feed never finish.
+ * A download with a seeding limit finishes when it reaches that.
  * @param all every content of the peer, also the older version of a path that is being updated
  */
 export async function finishedContents(
@@ -23,6 +24,7 @@ export async function finishedContents(
       isShared ||
       content.feed?.isRetired === false ||
       content.copies ||
+      (content.seedingLimits && !content.hasFinishedSeeding) ||
       updating.has(sha1) ||
       !isComplete(content)
     )

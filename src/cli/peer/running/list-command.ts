@@ -33,7 +33,11 @@ import { runningPeerCommand } from './with-running-peer.ts';
 type Listed = ContentStatus & { readonly command?: RunningCommand };
 
 /** An entry in the table. Its first content fills the cells that have room for only one. */
-type Row = Listed & { readonly contents: readonly Listed[] };
+type Row = Listed & {
+  readonly contents: readonly Listed[];
+  /** Several torrents for the same files have a row each, and only their sha1s tell them apart. */
+  readonly isOneOfSeveral?: boolean;
+};
 
 export function listCommand() {
   return runningPeerCommand('list')
@@ -159,7 +163,11 @@ function webLines({ name, size, web }: ContentStatus): string[] {
 
 function rowsOf(all: readonly Listed[]): Row[] {
   const byProcess = Map.groupBy(withCopies(all), ({ command }) => command?.pid);
-  return [...byProcess.values()].flatMap(listedEntries).map(({ contents }) => ({ ...contents[0], contents }));
+  const rowsOfEntry = ({ contents }: { readonly contents: readonly Listed[] }): Row[] =>
+    contents.length > 1 && contents.every(({ isShared }) => !isShared)
+      ? contents.map((content) => ({ ...content, contents: [content], isOneOfSeveral: true }))
+      : [{ ...contents[0], contents }];
+  return [...byProcess.values()].flatMap(listedEntries).flatMap(rowsOfEntry);
 }
 
 /** @param isPublic whether any process offers its path to everybody */
@@ -184,7 +192,7 @@ function nameOf({ savedAs, name, sha1 }: ContentStatus): string {
 /** The name, or else the folder with the name, is what `pause` and `remove` need. */
 function columnsFor(all: readonly Row[]): Column<Row>[] {
   const publicPaths = new Set(all.filter(({ isPrivate, state }) => !isPrivate && state !== 'paused').map(pathOf));
-  const hasPlainNames = all.every((content) => canBeCopied(nameOf(content), tableRoom()));
+  const hasPlainNames = all.every((row) => !row.isOneOfSeveral && canBeCopied(nameOf(row), tableRoom()));
   return [
     { title: 'NAME', align: 'left', cell: nameOf },
     { title: 'STATE', align: 'left', cell: ofEach((content) => stateOf(content, publicPaths.has(pathOf(content)))) },
@@ -212,8 +220,13 @@ const SPEEDS: readonly Column<ContentStatus>[] = [
 ];
 
 const TOTALS: readonly Column<Row>[] = [
-  { title: 'RATIO', align: 'right', cell: ofEach(shownRatio), isSpare: true },
-  { title: 'SEEDED', align: 'right', cell: ofEach(shownSeedingTime), isSpare: true },
+  { title: 'RATIO', align: 'right', cell: ofEach((each) => (each.totals ? shownRatio(each) : '-')), isSpare: true },
+  {
+    title: 'SEEDED',
+    align: 'right',
+    cell: ofEach((each) => (each.totals ? shownSeedingTime(each) : '-')),
+    isSpare: true,
+  },
 ];
 
 const COMMAND: Column<Listed> = {

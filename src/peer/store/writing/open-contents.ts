@@ -9,6 +9,7 @@ import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../d
 import { type ContentToOpen, notOpen, type OpenedContent } from '../messages/storage-messages.ts';
 import { AppliedManifest } from '../pieces/applied-manifest.ts';
 import { PieceStore } from '../pieces/piece-store.ts';
+import { KnownDisks } from './known-disks.ts';
 import { type Opener, openParts } from './open-parts.ts';
 import { type ContentParts, WritableContent, type Writer } from './writable-content.ts';
 
@@ -44,6 +45,7 @@ export class OpenContents {
     this.#writer = { scope, database };
     this.#opener = {
       writer: this.#writer,
+      disks: new KnownDisks(),
       calls: {
         ...native,
         writeDirectly: (fd, offset, bytes) => this.#writer.direct?.write(fd, offset, bytes) ?? false,
@@ -191,6 +193,7 @@ export class OpenContents {
       if (deletesFiles) await content?.deleteFiles();
     } finally {
       if (content) this.#forget(content);
+      this.#opener.disks.forget(sha1);
       this.#writer.database.removeContent(sha1);
     }
   }
@@ -198,6 +201,7 @@ export class OpenContents {
   #forget(content: WritableContent): void {
     const { sha1, fullPath } = content.parts;
     this.#open.delete(sha1);
+    this.#opener.disks.forget(sha1);
     const others = this.#places.get(fullPath)! - 1;
     if (others > 0) this.#places.set(fullPath, others);
     else this.#places.delete(fullPath);

@@ -7,7 +7,7 @@ import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { DiskFiles, type DiskFilesOptions, type FileCalls } from '../../disk/disk-files.ts';
-import { awayDisk, diskGuard, mountAround, mountsOf, unmountedError } from '../../disk/mount-points.ts';
+import { awayDisk, diskGuard, isMountPoint, mountAround, mountsOf, unmountedError } from '../../disk/mount-points.ts';
 import type { StateTable } from '../../disk/state-table.ts';
 import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import { infoSavedAs } from '../base/content-info.ts';
@@ -19,12 +19,14 @@ import { stillAsHashed } from '../ownership/verified-files.ts';
 import { AppliedManifest } from '../pieces/applied-manifest.ts';
 import { PieceStore } from '../pieces/piece-store.ts';
 import { type Placed, placeDownload, placedAs, placedAsBefore } from '../pieces/place-content.ts';
+import type { KnownDisks } from './known-disks.ts';
 import { type ContentParts, saveManifest, type Writer } from './writable-content.ts';
 
 /** The writing thread, and its other contents. */
 export interface Opener {
   readonly writer: Writer;
   readonly calls: FileCalls;
+  readonly disks: KnownDisks;
   readonly isOpen: (sha1: string) => boolean;
   /** @param fullPath see `ContentParts` */
   readonly hasOpenAt: (fullPath: string) => boolean;
@@ -98,7 +100,8 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   const before = database.saved(sha1);
   // The folder of a shared content may be on a drive that is not mounted. A content without a row in SAVED may be shared.
   const isSource = !isAsked && (before?.isShared ?? database.hasContent(sha1));
-  const recorded = isAsked ? undefined : requireMounted(database, wanted, torrent);
+  if (!database.hasContent(sha1)) opener.disks.require(folder);
+  const recorded = isAsked ? undefined : requireMounted(opener, wanted, torrent);
   // A share has no disks to guard, and the closure would keep the variables of this function in memory.
   const beforeCreating = isSource && before ? ignoreDisks : () => requireDisks();
   const plain = diskOf(opener, wanted, { createsFolder: !isSource, beforeCreating });
@@ -124,6 +127,9 @@ function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo
   const all = isKnown ? recorded : findMounts();
   if (!isKnown) database.withoutSyncs(() => database.saveMounts(sha1, all!));
   const mounts = isShared ? undefined : all;
+  opener.disks.forget(sha1);
+  // The user may have moved the files off a disk.
+  opener.disks.note(sha1, mounts?.filter((mount) => isMountPoint(mount)) ?? []);
   const requireDisks = mounts ? diskGuard(mounts, join(folder, name)) : ignoreDisks;
   saveGivenManifest(database, wanted, info);
   const files = follows || copies ? diskOf(opener, wanted, { follows, copies }) : plain;
@@ -136,13 +142,15 @@ function mountOfShare(folder: string, name: string): string[] {
 }
 
 /** Returns the mount points that a content has recorded. @throws {FileError} UNMOUNTED */
-function requireMounted(database: PeerDatabase, { sha1, folder }: ContentToOpen, torrent: ContentInfo) {
+function requireMounted({ writer, disks }: Opener, { sha1, folder }: ContentToOpen, torrent: ContentInfo) {
+  const { database } = writer;
   const mounts = database.mounts(sha1, folder);
   const name = database.saved(sha1)?.name;
   const away =
     mounts && awayDisk(mounts, folder, () => infoSavedAs(torrent, name, database.renamed(sha1)?.paths).files);
-  if (away) throw unmountedError(away, join(folder, name!));
-  return mounts;
+  if (!away) return mounts;
+  disks.note(sha1, [away]);
+  throw unmountedError(away, join(folder, name!));
 }
 
 /** Chooses the names of a download. That may create trial files. */

@@ -22,7 +22,13 @@ import type { GetOptions } from '../../base/peer-control.ts';
 import { noLimits, PeerError, unknownContent } from '../../base/peer-error.ts';
 import { findUpdate, startUpdate } from '../../paths/find-update.ts';
 import type { Peer } from '../peer.ts';
-import { noMatch, requireInFolder, type StartedDownload, unprovenPublisher } from '../status/completion.ts';
+import {
+  noMatch,
+  nothingSelected,
+  requireInFolder,
+  type StartedDownload,
+  unprovenPublisher,
+} from '../status/completion.ts';
 import { changeWarning, unusedUrlWarnings } from './source-warnings.ts';
 import { pauseIfSuperseded, whenSuperseded } from './superseded.ts';
 import type { Asked } from './user-memory.ts';
@@ -314,9 +320,10 @@ async function askAgain(content: PeerContent, { files, overwrite }: Request): Pr
   await content.restore(overwrite, (index) => !others.has(index));
 }
 
-/** Adds files to those that a listed download wants. */
+/** Adds files to those that a listed download wants. @throws {PeerError} NO_SUCH_FILE */
 async function alsoWant(content: PeerContent, wants: (file: unknown, index: number) => boolean): Promise<void> {
   const { info, unwanted } = content.download!;
+  if (!info.files.stored().some((index) => wants(undefined, index))) throw nothingSelected(info.name);
   await content.choose(unwantedFiles(info, (file, index) => !unwanted.has(index) || wants(file, index)));
 }
 

@@ -165,7 +165,7 @@ export function noMatch(name: string | null, patterns: readonly string[]): PeerE
   return new PeerError('NO_SUCH_FILE', `${name} has no file that matches ${patterns.join(' or ')}; check --files`);
 }
 
-function nothingSelected(name: string | null): PeerError {
+export function nothingSelected(name: string | null): PeerError {
   return new PeerError('NO_SUCH_FILE', `so= of the magnet link selects no file of ${name}; check the link`);
 }
 

@@ -6,6 +6,7 @@ import { shownRatio } from '../../../../src/sharing/base/ratio.ts';
 import { send } from '../../api/api-client.ts';
 import { Button } from '../../components/button.tsx';
 import { Card, Fact, Facts } from '../../components/card.tsx';
+import { ConfirmDialog } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
 import { toast, toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
@@ -23,11 +24,16 @@ interface SeedingCardProps {
 
 export function SeedingCard({ content, suffix }: SeedingCardProps) {
   const { sha1, totals, following, web, sentBy } = content;
+  const [isAsking, setAsking] = useState(false);
   if (!totals) return null;
-  const removeOne = () => remove(sha1).then(() => toast('Torrent removed; the files stay'), toastError);
+  const tracker = content.trackers?.find(({ isCluster }) => !isCluster)?.url;
+  const removeOne = async () => {
+    await remove(sha1);
+    toast('Torrent removed; the files stay');
+  };
   const note = suffix ? 'one of several torrents for these files' : 'in all runs';
   const actions = suffix !== '' && (
-    <Button size="small" icon="trash" onClick={removeOne}>
+    <Button size="small" icon="trash" onClick={() => setAsking(true)}>
       Remove this torrent
     </Button>
   );
@@ -42,6 +48,19 @@ export function SeedingCard({ content, suffix }: SeedingCardProps) {
         <Fact label="Time spent seeding">{formatDuration(peer.seedingMs(content))}</Fact>
       </Facts>
       {!following && !web && sentBy === undefined && <LimitsForm content={content} />}
+      {isAsking && (
+        <ConfirmDialog
+          open
+          title="Remove this torrent?"
+          confirm="Remove"
+          onConfirm={removeOne}
+          onClose={() => setAsking(false)}
+        >
+          <p class="wrap">
+            This peer stops seeding it{tracker && ` at ${tracker}`}, and forgets its totals. The files stay.
+          </p>
+        </ConfirmDialog>
+      )}
     </Card>
   );
 }

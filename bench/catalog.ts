@@ -51,7 +51,7 @@ const GROUPS: Readonly<Record<string, Summaries>> = {
     utp: 'uTP against TCP on bad networks',
   },
   Other: {
-    contents: 'a peer with thousands of shared files, against libtorrent',
+    contents: 'a peer with thousands of finished torrents, against libtorrent',
     pages: "frames per second of a peer's pages",
     preview: 'the preview of a folder with 100,000 files',
     release: 'CPU time and memory of the main jobs, against the last release',

@@ -304,6 +304,8 @@ export class ContentList {
     if (content || !this.#removals.has(sha1)) this.#owner?.contentChanged(sha1);
     if (!content && !this.#reported.has(sha1)) return;
     if (content) this.#lateDisks.changed(content);
+    // The owner may have begun or ceased to drive it.
+    content?.checkLimits();
     if (!content) this.#reported.delete(sha1);
     else if (content !== this.#reported.get(sha1)) {
       this.#reported.set(sha1, content);

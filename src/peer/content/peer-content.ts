@@ -143,8 +143,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   }
 
   /**
-   * The code of a problem with its open files, or with their disk. On FILE_EXISTS and FOLDER_EXISTS the user must decide, see
-   * `ContentList.resume`.
+   * The code of a problem with its open files, or with their disk. On FILE_EXISTS and FOLDER_EXISTS the user must
+   * decide, see `ContentList.resume`.
    */
   get reasonCode(): string | undefined {
     return this.#download || this.lacksDisk ? problemOf(this.#loop.state)?.code : undefined;
@@ -484,8 +484,9 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** Takes what another torrent file or link brings, and stores it. @returns undefined if nothing is new */
   async addSources(given: Described): Promise<SourceChanges | undefined> {
     const isStaged = this.#manager.storage.external(this.sha1) !== undefined;
-    const { merged, changes } = (!isStaged && !this.sent && mergeSources(this.wanted, given)) || {};
-    if (!merged || !changes) return undefined;
+    const news = isStaged || this.sent ? undefined : mergeSources(this.wanted, given);
+    if (!news) return undefined;
+    const { merged, changes } = news;
     const { metainfo } = merged;
     if (metainfo) this.#learn(metainfo);
     this.#options = { ...this.#options, ...merged, areTrackersTyped: false };
@@ -812,7 +813,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   }
 
   async #saveLimits(): Promise<void> {
-    if (this.#download) await this.#manager.storage.saveSeeding(new Map([[this.sha1, this.seeding.record]]), true);
+    await this.#manager.storage.saveSeeding(new Map([[this.sha1, this.seeding.record]]), true);
   }
 
   /** @throws {StoreError} */

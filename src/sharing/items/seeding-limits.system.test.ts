@@ -116,6 +116,20 @@ test('an item that has finished seeding is complete only if its files are', asyn
   assertFiles(stage.room.path('seeds'), stage.site.content);
 });
 
+test('a download has no limits while it is followed', async (t) => {
+  const room = new Room(t);
+  await room.write('lesson/task', 'one');
+  const [teacher, pupil] = await Promise.all([room.open('teacher'), room.open('pupil')]);
+  await teacher.share(room.path('lesson'), { watch: true });
+  const { id } = await (await pupil.get('lesson', { seedingLimits: { seconds: 1 } })).completed();
+  const finishes = () => waitFor('the limit', async () => (await pupil.status(id)).hasFinishedSeeding);
+  await finishes();
+  await pupil.get('lesson', { follow: true });
+  await room.has(pupil, 1);
+  await pupil.stopFollowing(id);
+  await finishes();
+});
+
 test('a waiting magnet link keeps its limits and its selection through a restart', async (t) => {
   const stage = await seeder(t);
   const { sha1, site, room } = stage;

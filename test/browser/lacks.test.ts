@@ -20,7 +20,7 @@ test('a hand-in counts only once it lacks no file', { skip: browserMissing }, as
   const { teacher } = room;
   const [pupil] = room.pupils;
   const handIn = async (steady?: SteadyFiles) => {
-    await pupil.service.settings.setNames({ name: pupil.name });
+    await pupil.service.settings.change({ name: pupil.name });
     const sent = await pupil.peer.send(room.path(COPY), ['teacher'], { keepEdits: true, steady });
     const [machine]: MachineStatus[] = await sent.completed().catch((error) => error.missing);
     return machine.lacks?.flatMap(({ paths }) => paths);

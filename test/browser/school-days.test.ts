@@ -36,7 +36,7 @@ for (const accounts of ['shared accounts', 'personal logins']) {
     const copyOf = ({ home }: Machine, number: number) =>
       `${home}/Downloads/from-teacher/${isShared && number > 1 ? `exam (${number})` : 'exam'}`;
     // All machines here have one host name.
-    const useNames = () => Promise.all(pupils.map(({ name, service }) => service.settings.setNames({ name })));
+    const useNames = () => Promise.all(pupils.map(({ name, service }) => service.settings.change({ name })));
 
     /** On pc-02, the peer of the earlier pupil keeps running after her logout. */
     const nextClass = async (number: number) => {

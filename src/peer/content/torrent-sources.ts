@@ -38,6 +38,10 @@ export function mergeSources(
   known: Described,
   given: Described,
 ): { readonly merged: Described; readonly changes: SourceChanges } | undefined {
+  // Parsing a long list of files takes time, and an info hash alone brings nothing.
+  if (!given.metainfo && ![given.trackers, given.webSeeds, given.torrentUrls].some((urls) => urls?.length)) {
+    return undefined;
+  }
   const before = sourcesOf(known);
   const offered = sourcesOf(given);
   const torrent = given.metainfo ?? known.metainfo;

@@ -160,7 +160,7 @@ describe('share and get', { concurrency: 2 }, () => {
       ['get x --port 70000', /from 0 to 65535/],
       ['share x --private', /name one with --announce URL/],
       ['share x --announce films', /Give the URL of a tracker/],
-      ['get x --upload-rate 0', /Give a whole number of at least 1/],
+      ['get x --upload-rate fast', /Give a whole number for KiB per second/],
     ];
     await Promise.all(
       cases.map(async ([args, message]) => {

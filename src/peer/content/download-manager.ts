@@ -19,7 +19,7 @@ import { infoSavedAs } from '../store/base/content-info.ts';
 import { readMetainfo } from '../store/base/local-metainfo.ts';
 import { visibleName } from '../store/database/saved-name.ts';
 import type { OpenContent, Purpose } from '../store/messages/storage-messages.ts';
-import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
+import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
@@ -282,13 +282,20 @@ export class DownloadManager implements ContentHost {
     await options.beforeOpening?.(options.metainfo);
     const opened = await this.#filesQueue.run(content.sha1, () => this.#openFiles(content, options));
     if (opened) content.seeding.restore(opened.seeding ?? (await this.storage.seeding(content.sha1)));
+    const earlier = opened && (await this.#earlierVersions(content, options.replaces, opened));
     if (!opened || content.scope.isClosed) return undefined;
     content.versions.opened(opened.version, opened.have.isFull);
-    return new Download(this.#downloadOptions(content, options, opened, isNamed));
+    return new Download(this.#downloadOptions(content, options, opened, earlier, isNamed));
   }
 
   /** The download keeps these closures. If any of them named `options`, all would keep its manifest in memory. */
-  #downloadOptions(content: PeerContent, options: AddOptions, opened: OpenContent, isNamed = false): DownloadOptions {
+  #downloadOptions(
+    content: PeerContent,
+    options: AddOptions,
+    opened: OpenContent,
+    earlier: EarlierVersions | undefined,
+    isNamed = false,
+  ): DownloadOptions {
     const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
     const { candidates, versions } = content;
     const { choices } = options;
@@ -310,10 +317,7 @@ export class DownloadManager implements ContentHost {
       onEdit: choices?.onEdit ?? this.#defaultOnEdit(choices !== undefined),
       content,
       transfer: {
-        earlier:
-          opened.have.isFull && !opened.isExternal
-            ? undefined
-            : this.#earlierVersions(content, options.replaces, opened.earlier),
+        earlier,
         webSeeds,
         candidates,
         meet: (peers) => this.#meet(content, peers),
@@ -463,13 +467,15 @@ export class DownloadManager implements ContentHost {
     });
   }
 
-  #earlierVersions(
+  async #earlierVersions(
     { sha1, scope }: PeerContent,
     replaces: string | undefined,
-    namesakes: readonly string[],
-  ): EarlierVersions | undefined {
-    const sha1s = replaces ? [replaces] : namesakes;
-    if (sha1s.length === 0) return undefined;
+    opened: OpenContent,
+  ): Promise<EarlierVersions | undefined> {
+    const sha1s = replaces ? [replaces] : opened.earlier;
+    if (sha1s.length === 0 || (opened.have.isFull && !opened.isExternal)) return undefined;
+    // Most downloads have none.
+    const { EarlierVersions } = await import('../store/reuse/earlier-versions.ts');
     const load = (each: string) => this.storage.storedVersion(each);
     const external = this.storage.external(sha1);
     return new EarlierVersions({ scope, sha1s, isSuccessor: replaces !== undefined, load, external });

@@ -4,7 +4,6 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { type Answers, moving } from '../../../runtime/threads/thread-messages.ts';
 import { bytesOf } from '../../disk/state-table.ts';
 import { storedInfo, takeInfo } from '../base/content-info.ts';
-import { earlierBlob } from '../database/earlier-blob.ts';
 import { storedVersion } from '../database/earlier-version.ts';
 import { openMigrated } from '../database/migrations/open-migrated.ts';
 import { bytesIn, isUnfinished, recordAt } from '../database/version-records.ts';
@@ -64,7 +63,10 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     contentsAt: ({ folder, savedAs }) => database.savedAs(folder, savedAs),
     keepAsOriginals: (sha1) => database.saveSharedAs(sha1, 'originals'),
     manifestBytes: (sha1) => moved(database.manifest(sha1)),
-    earlierBlob: (query, part) => moved(earlierBlob(database, query, part)),
+    async earlierBlob(query, part) {
+      const { earlierBlob } = await import('../database/earlier-blob.ts');
+      return moved(earlierBlob(database, query, part));
+    },
     saveManifest: (sha1, bytes) => opened(sha1).saveManifest(bytes),
     storedVersion(sha1) {
       const stored = storedVersion(database, sha1);

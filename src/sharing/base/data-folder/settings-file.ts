@@ -4,7 +4,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
-import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { makePrivate, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { HIGHEST_PORT } from '../limits.ts';
 import { PeerError } from '../peer-error.ts';
@@ -63,7 +63,10 @@ export class SettingsFile {
     const path = join(this.#folder, SETTINGS_FILE);
     const text = `${JSON.stringify({ version: VERSION, ...settings }, null, 2)}\n`;
     // Most starts change nothing, and must work on a full disk.
-    if (existsSync(path) && readFileSync(path, 'utf8') === text) return;
+    if (existsSync(path) && readFileSync(path, 'utf8') === text) {
+      makePrivate(path);
+      return;
+    }
     makeFolder(this.#folder, PRIVATE_FOLDER);
     replaceFileSync(path, text, { hasOtherWriters: true });
     removeFormerNames(this.#folder);

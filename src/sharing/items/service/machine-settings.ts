@@ -15,7 +15,6 @@ import {
 import type { SettingsFile } from '../../base/data-folder/settings-file.ts';
 import { PeerError } from '../../base/peer-error.ts';
 import type { SettingName, Settings } from '../../base/settings.ts';
-import { checkedLabels, preparedDownloadFolder, requireFreePort, requireTarget } from './setting-checks.ts';
 
 /** The settings with which a peer has started. */
 export interface StartSettings {
@@ -143,6 +142,10 @@ export class MachineSettings {
   }
 
   async #checked(asked: SettingsChange): Promise<Partial<Settings>> {
+    // Most runs change no setting.
+    const { checkedLabels, preparedDownloadFolder, requireFreePort, requireTarget } = await import(
+      './setting-checks.ts'
+    );
     const { listening, downloadFolders } = this.#options;
     const { name, port } = asked;
     if (typeof name === 'string') requireTarget(name, 'name');

@@ -1,3 +1,4 @@
+import type { Agent } from 'node:http';
 import { clientTls } from '../../../net/client-tls.ts';
 import { type HttpTarget, httpRequest } from '../../../net/http/http-client.ts';
 import { HttpError, type HttpErrorCode } from '../../../net/http/http-error.ts';
@@ -20,6 +21,8 @@ export interface HttpGetOptions {
   readonly timeoutMs?: number;
   /** The address of the URL's host, if known. */
   readonly at?: HostAddress | undefined;
+  /** Keeps the connection to `at` open for further requests. A redirect does not use it. */
+  readonly agent?: Agent | undefined;
   /**
    * Returns the addresses to which a redirect may lead. By default, all redirects are followed.
    * @param redirectedBy the address of the server that redirects
@@ -43,7 +46,7 @@ export interface HttpReply {
  * @throws {TrackerError} UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
  */
 export async function httpGet(url: string, options: HttpGetOptions): Promise<HttpReply> {
-  const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca, at, follow, token, sources } = options;
+  const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca, at, agent, follow, token, sources } = options;
   const first = new URL(url);
   // It changes with each redirect.
   let { host } = first;
@@ -51,7 +54,7 @@ export async function httpGet(url: string, options: HttpGetOptions): Promise<Htt
     const guard = async ({ url, redirectedBy }: HttpTarget) => {
       host = url.host;
       const addresses = redirectedBy === undefined ? at && [at] : await follow?.(url, redirectedBy, signal);
-      return addresses && { addresses };
+      return addresses && { addresses, ...(agent && redirectedBy === undefined && { agent }) };
     };
     const credentials = token === undefined ? undefined : { authorization: `Bearer ${token}` };
     const secureContext = ca === undefined ? undefined : clientTls({ ca });
@@ -70,7 +73,7 @@ export async function httpGet(url: string, options: HttpGetOptions): Promise<Htt
   }
 }
 
-const HEADERS = { 'accept-encoding': 'gzip', connection: 'close' };
+const HEADERS = { 'accept-encoding': 'gzip' };
 
 const CODES: Readonly<Record<HttpErrorCode, TrackerErrorCode>> = {
   UNREACHABLE: 'UNREACHABLE',

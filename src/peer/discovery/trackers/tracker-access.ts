@@ -1,3 +1,5 @@
+import type { Agent } from 'node:http';
+import { keepAliveAgent } from '../../../net/http/http-client.ts';
 import { ConcurrencyLimit } from '../../../runtime/concurrency-limit.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -15,6 +17,9 @@ import { UdpTrackers } from './udp-trackers.ts';
 export const NEXT_ADDRESS_MS = 2_000;
 /** Connections to all HTTP trackers together. A silent address holds only `MAX_PROBES` of them. */
 export const MAX_HTTP_REQUESTS = 500;
+/** With this many announces under way, they share connections. A restart would otherwise use up the local ports. */
+const BURST = 8;
+const IDLE_CONNECTION_MS = 1_000;
 /** Trackers whose working addresses are remembered. */
 const MAX_SERVERS = 1_000;
 
@@ -39,6 +44,7 @@ export class TrackerAccess {
   readonly #connections = new ConcurrencyLimit(MAX_HTTP_REQUESTS, stopped);
   readonly #servers = new RecentMap<string, TrackerServer>(MAX_SERVERS);
   readonly #lookUps = new Map<string, ReturnType<LookUp>>();
+  readonly #agents = new WeakMap<AddressQueue, Agent>();
   /** The announces that are in flight, or wait in a queue. */
   unanswered = 0;
 
@@ -99,6 +105,7 @@ export class TrackerAccess {
       scope: this.#scope,
       signal,
       at,
+      agent: this.unanswered >= BURST ? this.#agentOf(queue, url) : undefined,
       follow: (to, redirectedBy, signal) => this.#follow(to, { ...at, address: redirectedBy }, signal),
     };
     if (!isTyped && needsProofOfTracker(requestTo(url), at.address)) {
@@ -109,6 +116,10 @@ export class TrackerAccess {
       }
     }
     return await announceByHttp(url.href, fields, options);
+  }
+
+  #agentOf(queue: AddressQueue, { href }: TrackerUrl): Agent {
+    return this.#agents.getOrInsertComputed(queue, () => keepAliveAgent(new URL(href), { timeout: IDLE_CONNECTION_MS }));
   }
 
   /**

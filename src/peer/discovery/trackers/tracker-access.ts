@@ -119,7 +119,9 @@ export class TrackerAccess {
   }
 
   #agentOf(queue: AddressQueue, { href }: TrackerUrl): Agent {
-    return this.#agents.getOrInsertComputed(queue, () => keepAliveAgent(new URL(href), { timeout: IDLE_CONNECTION_MS }));
+    return this.#agents.getOrInsertComputed(queue, () =>
+      keepAliveAgent(new URL(href), { timeout: IDLE_CONNECTION_MS }),
+    );
   }
 
   /**

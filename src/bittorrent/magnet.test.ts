@@ -84,7 +84,12 @@ describe('A magnet link', () => {
     const magnet = parseMagnet(
       `${LINK}&dn=%ff&dn=a%1b%00b&xl=-5&tr=file:///etc/passwd&tr=%zz&x.pe=host&x.pe=h:0&x.pe=h:65536&x.pe=:1&so=8-6,x,-1`,
     );
-    assert.deepEqual(magnet, { infoHash: magnet.infoHash, name: 'ab', trackers: [], peers: [] });
+    assert.deepEqual(magnet, { infoHash: magnet.infoHash, name: 'ab', trackers: [], peers: [], invalidRanges: 3 });
+  });
+
+  it('keeps every selected file', () => {
+    const indexes = Array.from({ length: 12_000 }, (_, index) => index);
+    assert.equal(parseMagnet(`${LINK}&so=${indexes}`).selectOnly?.length, indexes.length);
   });
 
   it('has limits on its length and number of fields', () => {

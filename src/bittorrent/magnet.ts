@@ -10,7 +10,6 @@ import { formatInfoHash, INFO_HASH_BYTES, INFO_HASH_DIGITS, parseInfoHash, VERSI
 export const MAX_MAGNET_CHARACTERS = 64 * 1024;
 export const MAX_MAGNET_TRACKERS = 100;
 export const MAX_MAGNET_PEERS = 200;
-export const MAX_MAGNET_RANGES = 10_000;
 /** A peer asks this many of `torrentUrls`. */
 export const MAX_TORRENT_URLS = 10;
 export const MAX_NAME_CHARACTERS = 255;
@@ -42,6 +41,8 @@ export interface Magnet extends LinkUrls {
   readonly peers: readonly PeerEndpoint[];
   /** The selected files; all if undefined (BEP 53). */
   readonly selectOnly?: readonly FileRange[];
+  /** How many parts of `so` are neither an index nor a range. */
+  readonly invalidRanges?: number;
 }
 
 export type MagnetErrorCode =
@@ -66,7 +67,8 @@ export function parseMagnet(uri: string): Magnet {
   const infoHash = readTopics(fields.get('xt') ?? []);
   const name = fields.get('dn')?.[0]?.replaceAll(CONTROL_CHARACTERS, '').slice(0, MAX_NAME_CHARACTERS);
   const size = Number(DECIMAL.exec(fields.get('xl')?.[0] ?? '')?.[0] ?? Number.NaN);
-  const ranges = fields.get('so')?.flatMap(readRanges);
+  const parts = (fields.get('so') ?? []).flatMap((text) => text.split(',')).filter((part) => part.trim() !== '');
+  const ranges = parts.flatMap(readRange);
   const webSeeds = readWebUrls(fields.get('ws'));
   const torrentUrls = readWebUrls(fields.get('xs'));
   return {
@@ -75,7 +77,8 @@ export function parseMagnet(uri: string): Magnet {
     ...(Number.isSafeInteger(size) ? { size } : {}),
     trackers: [...new Set(fields.get('tr')?.filter((url) => TRACKER_URL.test(url)))].slice(0, MAX_MAGNET_TRACKERS),
     peers: (fields.get('x.pe') ?? []).flatMap((text) => parseEndpoint(text) ?? []).slice(0, MAX_MAGNET_PEERS),
-    ...(ranges?.length ? { selectOnly: ranges.slice(0, MAX_MAGNET_RANGES) } : {}),
+    ...(ranges.length > 0 ? { selectOnly: ranges } : {}),
+    ...(ranges.length < parts.length ? { invalidRanges: parts.length - ranges.length } : {}),
     ...(webSeeds.length > 0 ? { webSeeds } : {}),
     ...(torrentUrls.length > 0 ? { torrentUrls } : {}),
   };
@@ -205,15 +208,11 @@ function readWebUrls(texts: readonly string[] = []): string[] {
   return [...new Set(texts.flatMap((text) => webUrl(text) ?? []))];
 }
 
-function readRanges(text: string): FileRange[] {
-  return text
-    .split(',')
-    .slice(0, MAX_MAGNET_RANGES)
-    .flatMap((part): FileRange[] => {
-      const match = RANGE.exec(part.trim());
-      if (!match) return [];
-      const first = Number(match[1]);
-      const last = match[2] === undefined ? first : Number(match[2]);
-      return last >= first ? [[first, last]] : [];
-    });
+/** Returns no range if the text is invalid. */
+function readRange(text: string): FileRange[] {
+  const match = RANGE.exec(text.trim());
+  if (!match) return [];
+  const first = Number(match[1]);
+  const last = match[2] === undefined ? first : Number(match[2]);
+  return last >= first ? [[first, last]] : [];
 }

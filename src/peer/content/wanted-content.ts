@@ -41,6 +41,8 @@ export interface WantedContent extends LinkUrls, AskedVisibility {
   readonly peers: readonly PeerEndpoint[];
   /** See `AddOptions.selectOnly`. */
   readonly selectOnly?: readonly FileRange[] | undefined;
+  /** See `Magnet.invalidRanges`. */
+  readonly invalidRanges?: number | undefined;
   /** See `PeerContentOptions.neighbours`. */
   readonly neighbours?: readonly PeerEndpoint[] | undefined;
   /** How many other contents in the list have the same name. */

@@ -159,6 +159,12 @@ test('so= that selects no file is an error', async (t) => {
   await assert.rejects((await leecher.get(`${link}&xs=${url}`)).completed(), error);
 });
 
+test('invalid parts of so= are reported', async (t) => {
+  const { peer, sha1 } = await seeder(t);
+  const { warnings } = await peer.get(`magnet:?xt=urn:btih:${sha1}&so=0,abc,7-2,`);
+  assert.match(warnings.join(), /so= .* ignoring 2 of its parts/);
+});
+
 test('limits that make no sense are refused', async (t) => {
   const stage = await seeder(t);
   for (const seedingLimits of [{ ratio: -1 }, { ratio: Number.NaN }, { seconds: 0.5 }]) {

@@ -7,14 +7,18 @@ import { readMetainfo } from '../../../peer/store/base/local-metainfo.ts';
 
 const MAX_NAMED_TRACKERS = 3;
 
-/** Returns warnings of the web seeds and torrent URLs that `get` was given, and that the content will not use. */
-export function unusedUrlWarnings({ metainfo, webSeeds = [], torrentUrls = [] }: WantedContent): string[] {
+/** Returns warnings of the parts of a torrent or magnet link that the content will not use. */
+export function unusedPartWarnings(wanted: WantedContent): string[] {
+  const { metainfo, webSeeds = [], torrentUrls = [], invalidRanges } = wanted;
   const warnings: string[] = [];
   const omitted = metainfo ? readMetainfo(metainfo).omittedWebSeeds : webSeeds.length - MAX_WEB_SEEDS;
   if (omitted > 0) warnings.push(`only the first ${MAX_WEB_SEEDS} web seeds are used; ignoring the last ${omitted}`);
   if (torrentUrls.length > MAX_TORRENT_URLS) {
     const count = torrentUrls.length - MAX_TORRENT_URLS;
     warnings.push(`only the first ${MAX_TORRENT_URLS} xs= of a magnet link are used; ignoring the last ${count}`);
+  }
+  if (invalidRanges) {
+    warnings.push(`so= of a magnet link takes indexes and ranges, as in 0,4-6; ignoring ${invalidRanges} of its parts`);
   }
   return warnings;
 }

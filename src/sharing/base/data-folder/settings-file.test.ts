@@ -53,6 +53,11 @@ test('a machine begins with the settings of the first one in its home folder, bu
   assert.equal(new SettingsFile(first).read().port, 0);
 });
 
+test('a file that an editor saved with a byte-order mark opens whole', () => {
+  const folder = folderWith({ 'settings.json': '\ufeff{"version":1,\r\n"name":"Jörg"}' });
+  assert.deepEqual(new SettingsFile(folder).read(), { ...DEFAULT_SETTINGS, name: 'Jörg' });
+});
+
 test('a file that is damaged, or from a later release, is named in the error and stays as it is', () => {
   const wrongValues = ['"port":65536', '"port":"7"', '"downloads":["here"]', '"uploadRate":-1', '"name":7', '"prot":7'];
   const damaged = {

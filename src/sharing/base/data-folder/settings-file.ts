@@ -77,7 +77,7 @@ function savedIn(folder: string): Settings | undefined {
   const path = join(folder, SETTINGS_FILE);
   if (!existsSync(path)) return undefined;
   const read = () => {
-    const { version, ...settings } = JSON.parse(readFileSync(path, 'utf8'));
+    const { version, ...settings } = JSON.parse(new TextDecoder().decode(readFileSync(path)));
     if (version !== VERSION) throw new Error('its format is unknown');
     return settings;
   };

@@ -12,7 +12,6 @@ const HUNGER = { firstMs: 5_000, longestMs: 30_000 };
 const FIRST_ANSWER_MS = 1_000;
 /** A tracker may word its warning differently each time. */
 const MAX_WARNINGS_TOLD = 5;
-const NEVER_RAISED = new AbortController().signal;
 
 /** Where all contents of a peer are announced. */
 export type AnnounceTargets = Pick<Askable, 'cluster' | 'trackers' | 'neighbours'>;
@@ -169,7 +168,7 @@ export class ContentPresence {
     const expectedForMs = this.#content.tiers.length === 0 ? this.#targets.cluster?.expectedForMs : undefined;
     const waitMs = Math.min(FIRST_ANSWER_MS, expectedForMs ?? FIRST_ANSWER_MS);
     this.#keepReports(announcing);
-    await withTimeout(this.#scope.clock, waitMs, NEVER_RAISED, answered);
+    await withTimeout(this.#scope.clock, waitMs, undefined, answered);
     const isAcknowledged = await announcing.stop();
     // A reply may have arrived meanwhile.
     this.#keepReports(announcing);

@@ -1,3 +1,4 @@
+import type { Clock } from '../../../runtime/clock.ts';
 import { stopped, TrackerError } from './tracker-error.ts';
 
 /** Requests in flight to an address that answers. Further ones wait, so that a thousand contents do not flood it. */
@@ -19,6 +20,11 @@ export class AddressQueue {
   #answers = 0;
   #inFlight = 0;
   readonly #waiting = new Set<Waiter>();
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   /** @throws {TrackerError} of this request or of an earlier one; STOPPED if the signal aborts first */
   async run<Result>(signal: AbortSignal, request: () => Promise<Result>): Promise<Result> {
@@ -32,9 +38,15 @@ export class AddressQueue {
       if (error instanceof TrackerError) this.#failed(error, answersBefore);
       throw error;
     } finally {
-      this.#inFlight--;
-      this.#admit();
+      // At a stop, thousands time out together. Each would open a connection, only to close it at its own timer.
+      if (signal.aborted) this.#clock.soon(() => this.#release());
+      else this.#release();
     }
+  }
+
+  #release(): void {
+    this.#inFlight--;
+    this.#admit();
   }
 
   #enter(signal: AbortSignal): Promise<void> {

@@ -70,7 +70,7 @@ export class TrackerServer {
   }
 
   async #askAt<Result>(at: HostAddress, request: ServerRequest<Result>, signal: AbortSignal): Promise<Result> {
-    const queue = this.#queues.get(at.address) ?? new AddressQueue();
+    const queue = this.#queues.get(at.address) ?? new AddressQueue(this.#clock);
     this.#queues.set(at.address, queue);
     const result = await queue.run(signal, () => request.send(at, signal, queue));
     this.#answeredLast.set(at.family, at.address);

@@ -15,22 +15,22 @@ const waitersByPromise = new WeakMap<Promise<unknown>, Set<(settled: Promise<unk
 export function withTimeout<Promises extends Promise<unknown>[]>(
   clock: Clock,
   ms: number,
-  signal: AbortSignal,
+  signal: AbortSignal | undefined,
   ...promises: Promises
 ): Promise<Awaited<Promises[number]> | undefined> {
   return new Promise((resolve) => {
     const lists = promises.map(waitersOf);
     const settle = (result?: Promise<unknown>) => {
       timer?.cancel();
-      signal.removeEventListener('abort', onAbort);
+      signal?.removeEventListener('abort', onAbort);
       for (const waiters of lists) waiters.delete(settle);
       resolve(result as Promise<Awaited<Promises[number]>> | undefined);
     };
-    const onAbort = () => settle(Promise.reject(stopped(signal)));
+    const onAbort = () => settle(Promise.reject(stopped(signal!)));
     const timer = ms === Number.POSITIVE_INFINITY ? undefined : clock.after(ms, () => settle());
     for (const waiters of lists) waiters.add(settle);
-    if (signal.aborted) onAbort();
-    else signal.addEventListener('abort', onAbort);
+    if (signal?.aborted) onAbort();
+    else signal?.addEventListener('abort', onAbort);
   });
 }
 

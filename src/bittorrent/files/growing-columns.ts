@@ -14,7 +14,9 @@ export function grown<Kind extends Column>(column: Kind, length: number): Kind {
 }
 
 /** Frees a column now, because the collector would be late. Only its sole owner may call this. */
-export function free({ buffer, byteLength }: Column): void {
-  const isWhole = buffer instanceof ArrayBuffer && buffer.byteLength === byteLength;
-  if (isWhole && byteLength >= LEAST_FREED_BYTES) buffer.transfer(0);
+export function free(column: Column): void {
+  // Asking a small array for its buffer would allocate one.
+  if (column.byteLength < LEAST_FREED_BYTES) return;
+  const { buffer, byteLength } = column;
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength) buffer.transfer(0);
 }

@@ -396,6 +396,8 @@ export class PeerDatabase {
   }
 
   saveUnwanted(sha1: string, unwanted: Uint8Array): void {
+    // Most downloads want every file, and need no sync for that.
+    if (!this.unwanted(sha1) && unwanted.every((byte) => byte === 0)) return;
     this.#sql.run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1);
   }
 

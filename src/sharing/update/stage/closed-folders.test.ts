@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { testManifest } from '../../../peer/base/manifest/testing/test-manifest.ts';
 import { attributesOf } from '../../../peer/disk/tree/testing/disk-tree.ts';
-import '../switch/journal-schemas.ts';
+import { readJournal } from '../switch/journal.ts';
 import { DiskSteps } from './testing/disk-steps.ts';
 import { readEntries } from './testing/random-trees.ts';
 import { TestPlace } from './testing/test-place.ts';
 
-// Folders that are read-only or private. The schemas are loaded above, because an ordinary user may not be able to read them.
+// Folders that are read-only or private.
 
 const READ_ONLY = { isFolder: true, mode: 0o500 } as const;
 const NOBODY = 65_534;
@@ -21,6 +21,8 @@ async function withPlace(t: TestContext, act: (place: TestPlace, disk: DiskSteps
   const place = new TestPlace(() => disk.calls);
   const isRoot = process.geteuid?.() === 0;
   if (isRoot) {
+    // This loads the journal's schemas, which an ordinary user may not be able to reach.
+    await assert.rejects(readJournal('/dev/null'), { code: 'BAD_WORK_FOLDER' });
     fs.chownSync(place.place.folder, NOBODY, 0);
     process.seteuid!(NOBODY);
   }

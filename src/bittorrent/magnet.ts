@@ -1,9 +1,9 @@
-import { authority } from '../net/address.ts';
-import { CodedError } from '../runtime/coded-error.ts';
 // Magnet links (BEP 9): an info-hash and hints for finding its peers. `xt=urn:btih:` has the hash in hexadecimal or
 // base32, `dn` a name, `tr` trackers, `x.pe` peers, `so` the selected files (BEP 53), `xl` the size, `ws` web seeds
 // (BEP 19), `xs` URLs of the torrent file. Unknown and invalid fields are ignored, since the hash alone is enough to start.
 
+import { authority } from '../net/address.ts';
+import { CodedError } from '../runtime/coded-error.ts';
 import { webUrl } from './bep19.ts';
 import { formatInfoHash, INFO_HASH_BYTES, INFO_HASH_DIGITS, parseInfoHash, VERSIONS_SUPPORTED } from './info-hash.ts';
 

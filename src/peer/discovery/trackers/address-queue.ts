@@ -38,7 +38,7 @@ export class AddressQueue {
       if (error instanceof TrackerError) this.#failed(error, answersBefore);
       throw error;
     } finally {
-      // At a stop, thousands time out together. Each would open a connection, only to close it at its own timer.
+      // When the peer stops, thousands of requests time out together. Their timers must fire before the next one connects.
       if (signal.aborted) this.#clock.soon(() => this.#release());
       else this.#release();
     }

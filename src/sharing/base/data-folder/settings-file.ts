@@ -77,6 +77,7 @@ function savedIn(folder: string): Settings | undefined {
   const path = join(folder, SETTINGS_FILE);
   if (!existsSync(path)) return undefined;
   const read = () => {
+    // The decoder drops a byte-order mark. `readUserText` would add 17 modules to the start of the peer.
     const { version, ...settings } = JSON.parse(new TextDecoder().decode(readFileSync(path)));
     if (version !== VERSION) throw new Error('its format is unknown');
     return settings;

@@ -7,8 +7,8 @@ import { readMetainfo } from '../../../peer/store/base/local-metainfo.ts';
 
 const MAX_NAMED_TRACKERS = 3;
 
-/** Returns warnings of the parts of a torrent or magnet link that the content will not use. */
-export function unusedPartWarnings(wanted: WantedContent): string[] {
+/** Returns warnings about the fields of a torrent or magnet link that the peer ignores, in whole or in part. */
+export function ignoredFieldWarnings(wanted: WantedContent): string[] {
   const { metainfo, webSeeds = [], torrentUrls = [], invalidRanges } = wanted;
   const warnings: string[] = [];
   const omitted = metainfo ? readMetainfo(metainfo).omittedWebSeeds : webSeeds.length - MAX_WEB_SEEDS;

@@ -29,7 +29,7 @@ import {
   type StartedDownload,
   unprovenPublisher,
 } from '../status/completion.ts';
-import { changeWarning, unusedPartWarnings } from './source-warnings.ts';
+import { changeWarning, ignoredFieldWarnings } from './source-warnings.ts';
 import { pauseIfSuperseded, whenSuperseded } from './superseded.ts';
 import type { Asked } from './user-memory.ts';
 import { explainMissingDht } from './without-dht.ts';
@@ -185,7 +185,7 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   if (isKnown && selectOnly && !files && content.download) await alsoWant(content, isLinked);
   if (isKnown && !update && isIn(content, request.folder) && start === 'run' && !peer.paths.statusOf(content.sha1))
     await askAgain(content, request);
-  const warnings = [...warningsOf(found), ...unusedPartWarnings(found), ...(update?.warnings ?? [])];
+  const warnings = [...warningsOf(found), ...ignoredFieldWarnings(found), ...(update?.warnings ?? [])];
   if (changes) warnings.push(changeWarning(content.name ?? content.sha1, changes));
   for (const { path, keptAs } of peer.paths.takeUnreported()) {
     warnings.push(`an interrupted update is finished now, and has kept your ${path} as ${keptAs}`);

@@ -111,12 +111,15 @@ describe('a cluster with its log in etcd', { skip: missingPrograms('etcd') }, ()
       env: { NODE_OPTIONS: `--import=${STALL_SERVING}`, SWARMKEEPER_TEST_STALL: join(folder, name) },
     });
     const members = { a: env('a'), b: env('b'), c: env('c') };
-    return withEtcd(t, { nodes: 1, electionTimeoutMs: 5_000, members }, () => ({
-      'replaces a master that is suspended, which answers nothing when it wakes': async (stage) => {
+    return withEtcd(t, { nodes: 1, electionTimeoutMs: 5_000, members }, (etcd) => ({
+      'replaces a suspended master before its lease ends, and it answers nothing when it wakes': async (stage) => {
         const first = await stage.master();
         const term = await termOf(stage);
+        const [node] = etcd.nodes;
+        const { leases } = await node.ask<{ leases: { ID: string }[] }>('lease/leases', {});
+        const renewals = setInterval(() => leases.map((lease) => node.call('lease/keepalive', lease)), 500);
         first.pause();
-        const second = await stage.master();
+        const second = await stage.master().finally(() => clearInterval(renewals));
         await stage.serves();
         first.resume();
         await stage.voters(3);

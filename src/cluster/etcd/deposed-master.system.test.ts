@@ -6,7 +6,7 @@ import { EtcdNodes } from '../../../test/harness/etcd-nodes.ts';
 import { missingPrograms } from '../../../test/harness/programs.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { DEADLINE_MS } from '../../runtime/testing/wait-for.ts';
+import { DEADLINE_MS, waitFor } from '../../runtime/testing/wait-for.ts';
 import { SnapshotFiles } from '../engine/snapshot-files.ts';
 import { until } from '../raft/testing/test-cluster.ts';
 import { Contact } from './contact.ts';
@@ -48,6 +48,7 @@ describe('a master on etcd that was replaced', { skip: missingPrograms('etcd') }
         end,
         lease: () => reply.ID,
         isFit: () => true,
+        mayChallenge: () => true,
         answerUntil: (until) => {
           answersUntil = until;
         },
@@ -130,6 +131,60 @@ describe('a master on etcd that was replaced', { skip: missingPrograms('etcd') }
     assert.deepEqual(answering(), []);
     clockMs += ANSWER_MS / 10;
     assert.deepEqual(answering(), ['c']);
+  });
+
+  describe('by a challenge', () => {
+    /** Returns a pair whose master answers and is challenged. The clock stands still until `decide` is called. */
+    async function challenged(t: TestContext) {
+      let clockMs = Math.ceil(now());
+      t.mock.method(process.hrtime, 'bigint', () => BigInt(clockMs) * 1_000_000n);
+      const both = await pair(t);
+      const { keys, first, second } = both;
+      await first.mastership.confirm(DEADLINE_MS);
+      assert.equal(first.mayAnswer(), true);
+      const ended = second.mastership.challenge();
+      await waitFor('the challenge', async () => {
+        const { read: found } = await transaction(client, [], [read(keys.challenge)]);
+        return found[0].length > 0;
+      });
+      const decide = async (...others: Promise<void>[]) => {
+        const clock = setInterval(() => (clockMs += 10), 5);
+        await Promise.all([ended, ...others]);
+        clearInterval(clock);
+      };
+      return { ...both, decide };
+    }
+
+    it('has stopped answering when the challenger wins, which waits no further', async (t) => {
+      const { first, second, decide } = await challenged(t);
+      await decide();
+      assert.equal(first.mayAnswer(), false);
+      await second.mastership.confirm(DEADLINE_MS);
+      assert.equal(second.mayAnswer(), true);
+    });
+
+    it('is replaced by one of several challengers', async (t) => {
+      const { join, second, decide } = await challenged(t);
+      const third = await join('c');
+      await decide(third.mastership.challenge());
+      assert.notEqual(second.mastership.isMaster, third.mastership.isMaster);
+    });
+
+    it('stays if it asks for a confirmation in time, even if another challenge follows', async (t) => {
+      const { keys, first, second, decide } = await challenged(t);
+      await first.mastership.confirm(DEADLINE_MS);
+      await transaction(client, [], [put(keys.challenge, 'c')]);
+      await decide();
+      assert.equal(second.mastership.master, 'a');
+    });
+
+    it('stays if it writes to the log in time', async (t) => {
+      const { keys, end, second, decide } = await challenged(t);
+      end.head = { ...end.head, index: end.head.index + 1 };
+      await transaction(client, [], [put(keys.head, formatHead(end.head))]);
+      await decide();
+      assert.equal(second.mastership.master, 'a');
+    });
   });
 
   it('cannot hand over any more', async (t) => {

@@ -144,6 +144,7 @@ export class EtcdEngine implements LogEngine {
       end: this.#end,
       lease: () => this.#lease.id,
       isFit: () => this.#isServing && !this.#members.isReplaced,
+      mayChallenge: (master) => this.#status.mayChallenge(master),
       answerUntil: (until) => this.#answerUntil(until),
       onChange: () => this.#masterChanged(),
       onTerm: (record) => this.#received(record),
@@ -384,7 +385,10 @@ export class EtcdEngine implements LogEngine {
       void this.#compaction?.tick(at, this.#follower.revision, this.#mastership.isMaster);
       void this.#space.look(at);
     }
-    if (this.#isStatusOld || at >= this.#statusAt) this.#showStatus();
+    if (this.#isStatusOld || at >= this.#statusAt) {
+      this.#showStatus();
+      void this.#mastership.challenge();
+    }
   }
 
   /** Clients wait for this, so it does not wait for the next upkeep. */
@@ -398,7 +402,7 @@ export class EtcdEngine implements LogEngine {
   #registration(): Registration {
     const { name, transport, level, file } = this.#options;
     const { host, port } = transport;
-    return { ...this.#self, name, host, port, level, lease: this.#lease.id, lock: file.lock };
+    return { ...this.#self, name, host, port, level, lease: this.#lease.id, lock: file.lock, deletesChallenges: true };
   }
 
   #showStatus(): void {

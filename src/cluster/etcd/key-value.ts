@@ -11,6 +11,8 @@ export interface KeyValue {
   readonly value: Buffer;
   /** The revision of etcd at which it was last changed. */
   readonly revision: number;
+  /** The revision at which it was created. */
+  readonly created: number;
 }
 
 export interface TransactionResult {
@@ -39,8 +41,13 @@ export function remove(key: string, end?: string): Operation {
 
 /** True if the key has this value, or does not exist (undefined). */
 export function equals(key: string, value: string | undefined): object {
-  if (value === undefined) return { key: encode(key), target: 'CREATE', result: 'EQUAL', create_revision: '0' };
+  if (value === undefined) return createdAt(key, 0);
   return { key: encode(key), target: 'VALUE', result: 'EQUAL', value: encode(value) };
+}
+
+/** True if the key has existed ever since it was created at that revision. A missing key has revision 0. */
+export function createdAt(key: string, revision: number): object {
+  return { key: encode(key), target: 'CREATE', result: 'EQUAL', create_revision: String(revision) };
 }
 
 /** True if no key from `key` up to `end` has changed since that revision. */
@@ -77,13 +84,20 @@ export interface RawKeyValue {
   readonly key: string;
   readonly value?: string;
   readonly mod_revision: string;
+  readonly create_revision?: string;
 }
 
-export function decodeKeyValue({ key, value = '', mod_revision: revision }: RawKeyValue): KeyValue {
+export function decodeKeyValue({
+  key,
+  value = '',
+  mod_revision: revision,
+  create_revision: created,
+}: RawKeyValue): KeyValue {
   return {
     key: Buffer.from(key, 'base64').toString(),
     value: Buffer.from(value, 'base64'),
     revision: Number(revision),
+    created: Number(created ?? 0),
   };
 }
 

@@ -9,6 +9,8 @@ export class Keys {
   readonly cluster: string;
   /** Where the log ends; see `LogHead`. */
   readonly head: string;
+  /** Exists from when an instance challenges the master until the master deletes it; see `Mastership`. */
+  readonly challenge: string;
   /** The log, one record per transaction, by the index of the record's last entry. */
   readonly log: Range;
   /** Everything small that all instances follow. */
@@ -23,6 +25,7 @@ export class Keys {
     const root = `/swarmkeeper/1/${cluster}/`;
     this.cluster = `${root}cluster`;
     this.head = `${root}head`;
+    this.challenge = `${root}challenge`;
     this.watched = under(`${root}watched/`);
     this.log = under(`${this.watched.from}log/`);
     this.state = under(`${this.watched.from}state/`);

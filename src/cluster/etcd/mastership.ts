@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Incarnation } from '../consensus/identity.ts';
 import type { MemberId } from '../replicated-log.ts';
 import { type EtcdClient, EtcdRefusalError, now } from './etcd-client.ts';
-import { equals, type Operation, put, read, transaction } from './key-value.ts';
+import { createdAt, equals, type Operation, put, read, remove, transaction } from './key-value.ts';
 import type { Keys } from './keys.ts';
 import { beginTerm, encodeRecord, formatHead, type LogHead, type LogRecord } from './records.ts';
 
@@ -30,6 +30,8 @@ export interface MastershipOptions {
   readonly lease: () => string | undefined;
   /** Returns false while this instance should not become the master. */
   readonly isFit: () => boolean;
+  /** Returns true if this master seems to hang. Must return false if its program ignores challenges. */
+  readonly mayChallenge: (master: Incarnation) => boolean;
   /** Clients may be answered until this time, in milliseconds of the process's clock; 0: not now. */
   readonly answerUntil: (until: number) => void;
   /** The master is another one, or there is none. */
@@ -45,7 +47,7 @@ export interface MastershipOptions {
  *
  * The master is whoever the master's key names. An instance writes itself there in a transaction that requires the value that it knows,
  * so only one wins, and the end of the log that it knows, so the winner has all entries. It does so when the key is gone because the
- * master's lease has expired, when the master has released it, or when the master's process is proven dead.
+ * master's lease has expired, when the master has released it, when the master's process is proven dead, or when it has won a challenge.
  *
  * etcd's leases do not decide who may answer: a node that wrongly believes to lead could still renew the lease of one master after the
  * others have ended it. Instead:
@@ -53,6 +55,11 @@ export interface MastershipOptions {
  *   measured on the monotonic clock, so a process that was suspended finds its time over.
  * - A new master waits for that long after it learned that a former master was replaced, unless that one handed over or is proven dead. Every
  *   instance keeps track of this for all masters, because several may follow each other quickly.
+ *
+ * A challenge lets that wait pass *before* the election, so a master that hangs is replaced long before its lease expires. An instance that
+ * suspects the master writes the challenge key. While the key exists, the master counts no confirmation, except by deleting the key or by
+ * writing to the log. If it has done neither after ANSWER_MS, its time to answer is over, and the challenger takes its place without waiting
+ * again. A master that is alive deletes the key, so a wrong suspicion costs no election.
  */
 export class Mastership {
   readonly #options: MastershipOptions;
@@ -68,6 +75,7 @@ export class Mastership {
   readonly #dead = new Map<MemberId, number>();
   #isCampaigning = false;
   #campaignAt = 0;
+  #isChallenging = false;
   #isHandingOver = false;
   #until = 0;
   #isOver = false;
@@ -137,12 +145,40 @@ export class Mastership {
     const value = this.#value;
     const { client, keys } = this.#options;
     try {
-      const result = await transaction(client, [], [read(keys.master)], [], timeoutMs);
+      const result = await transaction(client, [], [read(keys.master), read(keys.challenge)], [], timeoutMs);
       const found = result.read[0][0]?.value.toString();
-      if (found === value) this.confirmed(value, result.sentAt);
-      else this.heard(found, result.revision);
+      const isChallenged = result.read[1].length > 0;
+      if (found !== value) this.heard(found, result.revision);
+      else if (!isChallenged) this.confirmed(value, result.sentAt);
+      else {
+        const deletion = await transaction(client, [equals(keys.master, value)], [remove(keys.challenge)]);
+        if (deletion.succeeded) this.confirmed(value, deletion.sentAt);
+      }
     } catch {
       // The time to answer runs out unless a later call succeeds.
+    }
+  }
+
+  /** Challenges a master that seems to hang, and replaces it unless it reacts. Call it whenever a suspicion may have begun. */
+  async challenge(): Promise<void> {
+    const { client, keys, self, end, mayChallenge } = this.#options;
+    const holder = this.#holder;
+    if (this.#isChallenging || holder === undefined || this.isMaster || !mayChallenge(holder)) return;
+    this.#isChallenging = true;
+    const unchanged = [this.condition, equals(keys.head, formatHead(end.head))];
+    try {
+      const result = await transaction(client, [], [put(keys.challenge, self.member), read(keys.challenge)]);
+      const endsAt = now() + FORMER_MASTER_MS;
+      while (now() < endsAt) await pause(endsAt - now(), undefined, { ref: false });
+      // Several challengers share the key, so its value may change. Only a deletion counts.
+      const wasIgnored = createdAt(keys.challenge, result.read[0][0].created);
+      if (!(await this.#stand([...unchanged, wasIgnored]))) return;
+      this.#former = this.#former.filter((former) => former.holder !== holder);
+      this.#show();
+    } catch {
+      // The client reports the problem, and the next call tries again.
+    } finally {
+      this.#isChallenging = false;
     }
   }
 
@@ -211,10 +247,14 @@ export class Mastership {
   }
 
   async #campaign(): Promise<void> {
+    if (now() >= this.#campaignAt && this.#isFree) await this.#stand([]);
+  }
+
+  /** Tries to become the master, under these further conditions. @returns true if etcd has reported that they held */
+  async #stand(conditions: readonly object[]): Promise<boolean> {
     const { client, keys, self, end, lease, isFit, onTerm, onBehind } = this.#options;
     const id = lease();
-    if (this.#isCampaigning || this.#isOver || this.#revision < 0 || id === undefined) return;
-    if (now() < this.#campaignAt || !this.#isFree || !isFit()) return;
+    if (this.#isCampaigning || this.#isOver || this.#revision < 0 || id === undefined || !isFit()) return false;
     this.#isCampaigning = true;
     const known = formatHead(end.head);
     const { record, head } = beginTerm(end.head);
@@ -222,7 +262,7 @@ export class Mastership {
     try {
       const result = await transaction(
         client,
-        [this.condition, equals(keys.head, known)],
+        [this.condition, equals(keys.head, known), ...conditions],
         [...this.#termWrites(record, head), put(keys.master, value, id)],
         [read(keys.master), read(keys.head)],
       );
@@ -235,8 +275,10 @@ export class Mastership {
         this.#campaignAt = now() + RETRY_MS;
         if (result.read[1][0]?.value.toString() !== known && this.#isFree) onBehind();
       }
+      return result.succeeded;
     } catch {
       this.#campaignAt = now() + RETRY_MS;
+      return false;
     } finally {
       this.#isCampaigning = false;
     }
@@ -260,7 +302,7 @@ export class Mastership {
   /** Remembers a master that may still answer, because it has not heard yet that it was replaced. */
   #noteFormer(former: Holder | undefined, holder: Holder | undefined): void {
     const { self, end } = this.#options;
-    const until = now() + ANSWER_MS * (1 + CLOCK_DRIFT);
+    const until = now() + FORMER_MASTER_MS;
     this.#former = this.#former.filter((each) => each.until > now());
     // This instance has missed terms, for example because it has just started.
     const term = Math.max(end.head.term, holder?.term ?? 0);
@@ -304,4 +346,6 @@ export const CONFIRM_MS = 200;
 const CONFIRM_TIMEOUT_MS = 400;
 /** The clocks of two machines may run at speeds that differ by this much. */
 const CLOCK_DRIFT = 0.05;
+/** ANSWER_MS has certainly passed for another instance after this time. */
+const FORMER_MASTER_MS = ANSWER_MS * (1 + CLOCK_DRIFT);
 const RETRY_MS = 50;

@@ -1,3 +1,4 @@
+import type { Incarnation } from '../consensus/identity.ts';
 import type { MemberHealth } from '../engine/member-health.ts';
 import { clusterStatus } from '../engine/member-status.ts';
 import type { MemberWatch } from '../engine/member-watch.ts';
@@ -101,6 +102,13 @@ export class OwnStatus {
 
   isAlive(member: MemberId): boolean {
     return member === this.#options.identity.member || this.viewOf(member)?.state === 'alive';
+  }
+
+  /** True if this run has stopped responding, and would delete a challenge if it were alive. */
+  mayChallenge({ member, nonce }: Incarnation): boolean {
+    const registration = this.#options.roster.members.get(member);
+    if (registration?.nonce !== nonce || !registration.deletesChallenges) return false;
+    return this.viewOf(member)?.state === 'suspected';
   }
 
   /** Returns a living member whose program does not support this level. */

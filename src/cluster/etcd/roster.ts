@@ -18,6 +18,8 @@ export interface Registration extends Incarnation {
   readonly lease: string | undefined;
   /** See `MemberFile.lock`. A stored registration may lack it. */
   readonly lock?: string;
+  /** As the master, it deletes challenges; see `Mastership`. Older programs ignore them. */
+  readonly deletesChallenges?: true;
 }
 
 export interface RosterOptions {

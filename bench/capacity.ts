@@ -1,33 +1,19 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { PORT, startInstance } from './capacity/instance.ts';
-import { fillTable } from './capacity/memory.ts';
-import { printRows } from './capacity/rows.ts';
 import type { Setting } from './capacity/setting.ts';
 import { type Earlier, fill, GOAL_PEERS, judgeFillBytes, load, reportPeak, restart } from './capacity/steps.ts';
-import { Clients, type Population, populationOf, SATURATING_IN_FLIGHT } from './clients/clients.ts';
+import { Clients, populationOf, SATURATING_IN_FLIGHT } from './clients/clients.ts';
 import { enterClientNetwork } from './clients/network.ts';
 import { mountCountedDisk } from './counted-disk.ts';
-import { MIB } from './memory-use.ts';
 import { paceOf } from './public/pace.ts';
 import { runBenchmark } from './runner/benchmark.ts';
 import { BUILD, scratchFolder } from './runner/folders.ts';
-import { installCheckout, sources } from './runner/install.ts';
-import {
-  flag,
-  listOf,
-  oneOf,
-  option,
-  optional,
-  PATH,
-  POSITIVE_COUNT,
-  UsageError,
-  type Values,
-} from './runner/options.ts';
+import { flag, option, optional, PATH, POSITIVE_COUNT, selection, UsageError, type Values } from './runner/options.ts';
 import type { Report } from './runner/report.ts';
 import { format } from './table.ts';
 
-const STEPS = ['fill', 'load', 'restart', 'table'] as const;
+const STEPS = ['fill', 'load', 'restart'] as const;
 /**
  * With the default interval, peers are old enough for up to four times this many announces per second, and young enough if the fill
  * reaches two thirds of it.
@@ -43,7 +29,7 @@ const OPTIONS = {
   named: flag('each content has a name and a seeder, as with `share`'),
   users: optional(POSITIVE_COUNT, 'the tracker is private, and the peers are clients of this many users'),
   inFlight: option(POSITIVE_COUNT, SATURATING_IN_FLIGHT, 'announces in flight, up to 16,384'),
-  steps: option(listOf(oneOf(STEPS)), 'fill,load,restart', 'the last runs in memory, without an instance'),
+  steps: selection(STEPS, 'what to measure'),
   seconds: option(POSITIVE_COUNT, 60, 'of the load'),
   rate: optional(POSITIVE_COUNT, 'requests per second of the load (default as many as are answered)'),
   interval: optional(
@@ -59,13 +45,11 @@ await runBenchmark({
   options: OPTIONS,
   examples: ['--peers 25000000 --contents 10000000 --seconds 600'],
   check,
-  subject: (options) => (needsInstance(options) ? installCheckout() : sources()),
   async run(options, report) {
     const { peers, contents = populationOf(peers).contents, named, users = 0 } = options;
     const population = { peers, contents, named, users };
     report.lines(`${format(peers, 0)} peers in ${format(contents, 0)} contents`);
-    if (needsInstance(options)) await measureInstance(population, options, report);
-    if (options.steps.includes('table')) await measureTable(population, report);
+    await measureInstance(population, options, report);
   },
 });
 
@@ -105,29 +89,12 @@ async function fillAndLoad(setting: Setting, options: Options): Promise<Earlier>
   return renews(options) ? { ...filled, stateHash: undefined } : filled;
 }
 
-async function measureTable({ peers, contents }: Population, report: Report): Promise<void> {
-  const table = await fillTable(peers, contents);
-  if (table.peers !== peers || table.contents !== contents) {
-    report.wrong(`table: ${table.peers} peers in ${table.contents} contents, not ${peers} in ${contents}`);
-  }
-  printRows('table', report, [
-    ['CPU seconds', table.processorSeconds, 1],
-    ['peak resident memory, MiB', table.peakBytes / MIB],
-    ['longest batch, CPU ms', table.longestBatchMs],
-  ]);
-  report.atMost('longest pause while the table grows, ms', 50, table.longestBatchMs);
-}
-
 function defaultInterval(options: Options): number {
   if (!renews(options)) return IDLE_INTERVAL_SECONDS;
   // A slow load takes longer to reach every peer.
   const { peers, rate = Infinity } = options;
   const perSecond = Math.min(PEERS_PER_INTERVAL_SECOND, rate / 2);
   return Math.max(SHORTEST_INTERVAL_SECONDS, Math.round(peers / perSecond));
-}
-
-function needsInstance({ steps }: Options): boolean {
-  return steps.some((step) => step !== 'table');
 }
 
 function renews({ steps }: Options): boolean {

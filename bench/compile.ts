@@ -1,5 +1,5 @@
 /**
- * Compiles the C programs of the benchmarks into bench/build/ when they are needed. The load generator, the echo and the copy
+ * Compiles the C programs of the benchmarks into bench/build/ when they are needed. The load generators and the echo
  * are in C because they must never be slower than what they measure.
  */
 
@@ -20,11 +20,6 @@ export function compileLoad(): string {
 /** @returns the path of the bare echo. */
 export function compileEcho(): string {
   return compile('echo', [join(HERE, 'echo.c')]);
-}
-
-/** @returns the path of the bare copy. */
-export function compileCopy(): string {
-  return compile('copy', [join(HERE, 'transfer', 'copy.c')]);
 }
 
 /** @returns the path of the clients of a public tracker. */

@@ -1,13 +1,10 @@
 import { rmSync } from 'node:fs';
-import { getByName, shareAgain } from './contents/repeats.ts';
 import { LIBTORRENT, swarmkeeperSeeder } from './contents/seeders.ts';
 import { measureSeeding, type Seeding } from './contents/seeding.ts';
-import { swarmkeeper } from './contents/systems.ts';
-import { type Getting, get } from './contents/trials.ts';
 import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
 import { scratchFolder } from './runner/folders.ts';
 import { checkoutOr } from './runner/install.ts';
-import { COUNT, listOf, option, optional, PATH, POSITIVE, selection, type Values } from './runner/options.ts';
+import { listOf, option, optional, PATH, POSITIVE, POSITIVE_COUNT, selection, type Values } from './runner/options.ts';
 import type { Report } from './runner/report.ts';
 import { format } from './table.ts';
 
@@ -25,8 +22,6 @@ const TARGETS: Readonly<Figures> = {
   'add 10,000 / 1,000': 10,
   'restart with 10,000 / 1,000': 10,
   'memory with 10,000 / 1,000': 10,
-  'get 1,000 / get 100': 12,
-  'get NAME among 2,000,000, s more than among 10': 0.2,
 };
 
 /** The figures that must not exceed libtorrent's. */
@@ -34,37 +29,29 @@ const MATCHED = [FURTHER_TORRENT, 'restart with 1,000, s on the clock', 'restart
 
 const OPTIONS = {
   systems: selection(['swarmkeeper', 'libtorrent'], 'what to compare'),
-  contents: option(listOf(COUNT), '1000,10000', 'finished torrents that a peer adds, and restarts with; 0 for none'),
+  contents: option(listOf(POSITIVE_COUNT), '1000,10000', 'finished torrents that a peer adds, and restarts with'),
   idleSeconds: option(POSITIVE, 30, 'how long to watch the peers at rest'),
-  gets: option(listOf(COUNT), '100,1000', 'contents of 100 kB that one command downloads; 0 for none'),
-  listed: option(COUNT, 0, 'contents at the tracker when one is downloaded by its name, such as 2000000'),
-  againMib: option(COUNT, 0, 'size of a file that is shared twice, such as 2048'),
   launcher: optional(PATH, 'another bin/swarmkeeper, to measure its peer'),
   data: DATA_OPTION,
   json: JSON_OPTION,
 };
 
 await runBenchmark({
-  description: 'Measures what many torrents cost a peer: to add them, restart with them, hold them, and download them.',
+  description: 'Measures what many torrents cost a peer: to add them, restart with them, and hold them.',
   options: OPTIONS,
   subject: ({ launcher }) => checkoutOr(launcher),
   run,
 });
 
 async function run(options: Values<typeof OPTIONS>, report: Report, launcher: string): Promise<void> {
-  const { systems, idleSeconds, listed, againMib } = options;
-  const counts = ascending(options.contents);
-  const gets = ascending(options.gets);
+  const { systems, idleSeconds } = options;
+  const counts = options.contents.toSorted((a, b) => a - b);
   const folder = scratchFolder(options.data);
   const seeders = systems.map((name) => (name === 'libtorrent' ? LIBTORRENT : swarmkeeperSeeder(launcher)));
-  const seedings = counts.length > 0 ? await measureSeeding(seeders, counts, folder, idleSeconds) : [];
+  const seedings = await measureSeeding(seeders, counts, folder, idleSeconds);
   const results: Record<string, Figures> = {};
   for (const name of systems) results[name] = seedingFigures(seedings.filter(({ system }) => system === name));
   const { swarmkeeper: ours, libtorrent: theirs } = results;
-  // libtorrent has no names, and hashes every torrent that it creates.
-  if (ours && gets.length > 0) Object.assign(ours, gettingFigures(await get(swarmkeeper(launcher), folder, gets)));
-  if (ours && listed > 0) Object.assign(ours, await getByName(launcher, folder, listed));
-  if (ours && againMib > 0) Object.assign(ours, await shareAgain(launcher, folder, againMib));
   rmSync(folder, { recursive: true });
   const ratios = ours && theirs ? ratiosOf(ours, theirs) : undefined;
   report.results({ results });
@@ -98,21 +85,6 @@ function seedingFigures(seedings: readonly Seeding[]): Figures {
   return figures;
 }
 
-function gettingFigures(gettings: readonly Getting[]): Figures {
-  const figures: Figures = {};
-  for (const { contents, getS, seedS, wallS } of gettings) {
-    const many = format(contents, 0);
-    figures[`get ${many}, s`] = getS;
-    figures[`get ${many}, s of the seeder`] = seedS;
-    figures[`get ${many}, s on the clock`] = wallS;
-  }
-  if (gettings.length < 2) return figures;
-  const few = gettings[0];
-  const many = gettings.at(-1)!;
-  figures[`get ${format(many.contents, 0)} / get ${format(few.contents, 0)}`] = many.getS / few.getS;
-  return figures;
-}
-
 function ratiosOf(ours: Figures, theirs: Figures): Figures {
   const compared = Object.keys(theirs).filter((text) => theirs[text] > 0);
   return Object.fromEntries(compared.map((text) => [text, ours[text] / theirs[text]]));
@@ -125,9 +97,4 @@ function tableOf(byTitle: Record<string, Figures>): string[][] {
     ...columns.map((figures) => (text in figures ? format(figures[text], 2) : '')),
   ]);
   return [['', ...Object.keys(byTitle)], ...rows];
-}
-
-/** Leaves out zeros and repetitions. */
-function ascending(counts: readonly number[]): number[] {
-  return [...new Set(counts)].filter((count) => count > 0).sort((a, b) => a - b);
 }

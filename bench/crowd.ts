@@ -1,12 +1,11 @@
-import { Room } from '../test/network/crowd/room.ts';
+import { Room, type RoomOptions } from '../test/network/crowd/room.ts';
 import type { NetworkOptions } from '../test/network/crowd/room-network.ts';
 import { LAST_RELEASE } from '../test/upgrades/releases.ts';
 import type { Job, Round } from './crowd/job.ts';
-import { layOutNetwork, NETWORK_NAMES } from './crowd/networks.ts';
 import { checkSource, type Payload, realPayload } from './crowd/payload.ts';
 import { reportJob } from './crowd/report.ts';
-import { checkSystems, SYSTEM_NAMES, type System, type SystemName, startSystems } from './crowd/systems.ts';
-import { type Figures, runTrial } from './crowd/trial.ts';
+import { checkSystems, SYSTEM_NAMES, startSystem } from './crowd/systems.ts';
+import { runTrial } from './crowd/trial.ts';
 import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
 import { scratchFolder } from './runner/folders.ts';
 import { installCheckout, installRelease } from './runner/install.ts';
@@ -25,14 +24,10 @@ import {
 } from './runner/options.ts';
 import { format } from './table.ts';
 
-/** A first file of at most this size starts the threads of the peers and fills the caches of compiled code. */
-const WARM_UP_BYTES = 16 * 2 ** 20;
-/** The CPU time of a single receiver comes in steps of 10 ms, which is too coarse for smaller files. */
-const ALONE_FROM_BYTES = 2 ** 20;
 const DEFAULT_SIZE = '16M';
 
 const OPTIONS = {
-  machines: option(listOf(POSITIVE_COUNT), 16, 'numbers of receivers; each gets a room of its own'),
+  machines: option(POSITIVE_COUNT, 16, 'number of receivers'),
   sizes: {
     ...optional(listOf(SIZE), 'sizes of a random file, such as 100K,256M'),
     byDefault: `${DEFAULT_SIZE}, or none with --source`,
@@ -40,13 +35,9 @@ const OPTIONS = {
   source: optional(listOf(PATH), 'real files or folders to hand out'),
   systems: selection(SYSTEM_NAMES, 'what to compare'),
   rounds: option(POSITIVE_COUNT, 3, 'files of each size for each system'),
-  network: option(listOf(oneOf(NETWORK_NAMES)), 'wired', 'the emulated networks'),
+  network: option(oneOf(['wired', 'wifi']), 'wired', 'how the receivers are connected'),
   mbits: option(POSITIVE, 1_000, 'bandwidth of each wired link, in each direction'),
-  senderMbits: optional(POSITIVE, "another bandwidth for the sender's wired link"),
   air: option(POSITIVE, 30, 'Mbit/s that all laptops share'),
-  slowdown: option(POSITIVE_COUNT, 4, 'the weak laptop needs this many times the air time'),
-  cable: option(POSITIVE, 100, 'Mbit/s of the cable between two rooms, in each direction'),
-  warm: flag('keep the programs running between the jobs, and leave out their first job'),
   release: flag(`measure ${LAST_RELEASE.version} instead of this checkout`),
   data: DATA_OPTION,
   json: JSON_OPTION,
@@ -54,28 +45,13 @@ const OPTIONS = {
 
 type Options = Values<typeof OPTIONS>;
 
-/** What all jobs of a run share. */
-interface Setting {
-  readonly options: Options;
-  readonly payloads: readonly Payload[];
-  /** Where the rooms keep their files. */
-  readonly parent: string;
-  readonly program: string;
-}
-
-interface Result {
-  readonly payload: Payload;
-  readonly rounds: readonly Round[];
-}
-
 await runBenchmark({
   description: 'Measures what it costs to give a file or folder to a room full of machines. Needs root.',
   options: OPTIONS,
   examples: [
-    '--machines 1,4,16,48 --sizes 100K --systems share,send --warm',
     '--sizes 256M --rounds 1',
     '--machines 6 --mbits 10 --source /usr/local/go/src/cmd',
-    '--machines 6 --network wifi,mixed --air 30 --sizes 12M',
+    '--machines 6 --network wifi --air 30 --sizes 12M',
   ],
   check({ systems, source = [] }) {
     checkSystems(systems);
@@ -85,9 +61,12 @@ await runBenchmark({
   async run(options, report, program) {
     const jobs: Job[] = [];
     report.results({ version: options.release ? LAST_RELEASE.version : 'this checkout', jobs });
-    const payloads = payloadsOf(options);
+    const { machines, mbits, network, air } = options;
+    const layout: NetworkOptions = { receivers: machines, mbits, ...(network === 'wifi' && { wifi: { mbits: air } }) };
     const parent = scratchFolder(options.data);
-    for await (const job of runJobs({ options, payloads, parent, program })) {
+    for (const payload of payloadsOf(options)) {
+      const rounds = await runRounds(options, payload, { ...layout, parent }, program);
+      const job = { ...payload, layout, rounds };
       jobs.push(job);
       reportJob(report, job);
     }
@@ -100,72 +79,16 @@ function payloadsOf({ sizes, source = [] }: Options): Payload[] {
   return [...random, ...source.map(realPayload)];
 }
 
-async function* runJobs(setting: Setting): AsyncGenerator<Job> {
-  const { options } = setting;
-  const { mbits } = options;
-  const runPayloads = options.warm ? runWarmJobs : runFirstJobs;
-  for (const network of options.network) {
-    for (const machines of options.machines) {
-      const layout = layOutNetwork(network, machines, options);
-      for await (const { payload, rounds } of runPayloads(setting, layout)) {
-        const { bytes, source } = payload;
-        yield { machines, kib: bytes / 1024, mbits, network, layout, source, rounds };
-      }
-    }
-  }
-}
-
 /** Each trial has a new room, so it is the first thing that its programs do after their installation and start. */
-async function* runFirstJobs(setting: Setting, layout: NetworkOptions): AsyncGenerator<Result> {
-  const { options, payloads, parent, program } = setting;
-  for (const payload of payloads) {
-    const rounds = Array.from({ length: options.rounds }, (): Round => ({}));
-    for (const [index, round] of rounds.entries()) {
-      for (const name of index % 2 === 0 ? options.systems : options.systems.toReversed()) {
-        await using room = new Room({ ...layout, parent, isNewlyInstalled: true });
-        const systems = await startSystems([name], room, program);
-        const figures = await runTrial(room, systems.get(name)!, payload, room.receivers);
-        logTrial(`round ${index + 1}, ${name}`, figures);
-        round[name] = { ...figures, aloneMs: Number.NaN };
-      }
+async function runRounds(options: Options, payload: Payload, place: RoomOptions, program: string): Promise<Round[]> {
+  const rounds = Array.from({ length: options.rounds }, (): Round => ({}));
+  for (const [index, round] of rounds.entries()) {
+    for (const name of index % 2 === 0 ? options.systems : options.systems.toReversed()) {
+      await using room = new Room({ ...place, isNewlyInstalled: true });
+      const figures = await runTrial(room, await startSystem(name, room, program), payload);
+      console.error(`round ${index + 1}, ${name}: ${format(figures.seconds, 2)} s`);
+      round[name] = figures;
     }
-    yield { payload, rounds };
   }
-}
-
-async function* runWarmJobs(setting: Setting, layout: NetworkOptions): AsyncGenerator<Result> {
-  const { options, payloads, parent, program } = setting;
-  await using room = new Room({ ...layout, parent });
-  const systems = await startSystems(options.systems, room, program);
-  const largestBytes = Math.max(...payloads.map(({ bytes }) => bytes));
-  const warmUp: Payload = { bytes: Math.min(largestBytes, WARM_UP_BYTES) };
-  for (const [name, system] of systems) {
-    if (!system.pidOf) continue;
-    const figures = await runTrial(room, system, warmUp, room.receivers);
-    logTrial(`warming up, ${name}`, figures);
-  }
-  for (const payload of payloads) {
-    const rounds: Round[] = [];
-    while (rounds.length < options.rounds) rounds.push(await runRound(room, systems, payload, rounds.length));
-    yield { payload, rounds };
-  }
-}
-
-/** The order of the systems, and the receiver that is alone, change with each round. */
-async function runRound(room: Room, systems: Map<SystemName, System>, payload: Payload, index: number): Promise<Round> {
-  const { receivers } = room;
-  const single = [receivers[index % receivers.length]];
-  const round: Round = {};
-  for (const [name, system] of index % 2 === 0 ? systems : [...systems].reverse()) {
-    const figures = await runTrial(room, system, payload, receivers);
-    logTrial(`round ${index + 1}, ${name}`, figures);
-    const runsAlone = system.pidOf && receivers.length > 1 && payload.bytes >= ALONE_FROM_BYTES;
-    const alone = runsAlone ? await runTrial(room, system, payload, single) : undefined;
-    round[name] = { ...figures, aloneMs: alone?.processorMs ?? Number.NaN };
-  }
-  return round;
-}
-
-function logTrial(title: string, { seconds, packets }: Figures): void {
-  console.error(`${title}: ${format(seconds, 2)} s, ${format(packets, 0)} packets`);
+  return rounds;
 }

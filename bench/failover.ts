@@ -5,7 +5,7 @@ import { etcd, etcdTuned } from './failover/etcd.ts';
 import { FAULTS, type Fault } from './failover/faults.ts';
 import { loaded } from './failover/loaded.ts';
 import { reportTrials, type TrialOf } from './failover/report.ts';
-import { commitAll, release, sites, swarmkeeper, unicast } from './failover/swarmkeeper.ts';
+import { release, sites, swarmkeeper } from './failover/swarmkeeper.ts';
 import type { RunningSystem, System } from './failover/system.ts';
 import { strike } from './failover/trial.ts';
 import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
@@ -16,13 +16,11 @@ const SYSTEMS = {
   swarmkeeper,
   loaded,
   release,
-  'commit-all': commitAll,
-  unicast,
   sites,
   etcd,
   'etcd-tuned': etcdTuned,
 };
-const OWN_SYSTEMS: readonly System[] = [swarmkeeper, loaded, release, commitAll, unicast, sites];
+const OWN_SYSTEMS: readonly System[] = [swarmkeeper, loaded, release, sites];
 
 /** Rivals get half as many faults, because each one takes them much longer. */
 const RIVAL_SHARE = 0.5;
@@ -40,7 +38,7 @@ const OPTIONS = {
 
 await runBenchmark({
   description: `Makes the master of a cluster fail again and again, and measures how long clients get no answer.
-The system release is the last release. The system unicast has no multicast. The system sites is at three sites, 20 ms apart.
+The system release is the last release. The system sites is at three sites, 20 ms apart.
 The system loaded also answers 30,000 requests per second from 400,000 peers. Both sites and loaded need root.`,
   options: OPTIONS,
   examples: ['--systems swarmkeeper --faults kill --kills 10 --rounds 1'],

@@ -3,8 +3,7 @@ import { type SpawnSyncReturns, spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
-import manifest from '../package.json' with { type: 'json' };
-import { chooseBenchmark, NAMES } from './catalog.ts';
+import { chooseBenchmark } from './catalog.ts';
 
 test('--help lists every benchmark of this folder, within 80 columns', () => {
   const files = globSync('*.ts', { cwd: import.meta.dirname });
@@ -43,15 +42,6 @@ test("the exit code is the benchmark's own", () => {
   const { status, stderr } = run('main.ts', '--rounds', 'many');
   assert.equal(status, 2);
   assert.match(stderr, /^bench: --rounds: 'many' is not/);
-});
-
-test('a script that is named after a benchmark runs its file', () => {
-  for (const [script, command] of Object.entries(manifest.scripts)) {
-    const name = /^bench:(.+)/.exec(script)?.[1];
-    if (name === undefined) continue;
-    assert.ok(NAMES.includes(name), script);
-    assert.equal(command, `node bench/${name}.ts`);
-  }
 });
 
 function read(file: string): string {

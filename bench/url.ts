@@ -1,92 +1,86 @@
 import { missingPrograms } from '../test/harness/programs.ts';
-import { median } from './median.ts';
+import { Room } from '../test/network/crowd/room.ts';
 import { MIB } from './memory-use.ts';
 import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
 import { scratchFolder } from './runner/folders.ts';
-import { checkoutOr } from './runner/install.ts';
-import {
-  NOT_NEGATIVE,
-  namesOf,
-  option,
-  optional,
-  PATH,
-  POSITIVE_COUNT,
-  SIZE,
-  selection,
-  UsageError,
-} from './runner/options.ts';
-import { isMeasured, type Report } from './runner/report.ts';
+import { LAUNCHER } from './runner/install.ts';
+import { namesOf, option, POSITIVE_COUNT, SIZE, selection, UsageError, type Values } from './runner/options.ts';
 import { format } from './table.ts';
-import { curl, swarmkeeper } from './url/fetchers.ts';
-import { FIGURES, type Figure, type Figures, LAN_MBITS, LARGER, STEPS, UPLINK_MBITS } from './url/steps.ts';
+import { openSite, type Site } from './url/site.ts';
 
-const SYSTEMS = ['swarmkeeper', 'curl'] as const;
-type SystemName = (typeof SYSTEMS)[number];
-type Round = Record<SystemName, Figures>;
+/** Returns the command that fetches the site's file into a machine's home folder. */
+type Fetcher = (site: Site) => string[];
 
-const MOST_COPIES = 1.1;
+const SYSTEMS = {
+  swarmkeeper: ({ url, sha256, certFile }) => [
+    ...['env', `NODE_EXTRA_CA_CERTS=${certFile}`],
+    ...[LAUNCHER, 'get', url, '--sha256', sha256, '--share', '--no-seed', '--json'],
+  ],
+  curl: ({ url, certFile }) => ['curl', '-fsSO', '--cacert', certFile, url],
+} satisfies Record<string, Fetcher>;
+
+const LAN_MBITS = 1_000;
+const UPLINK_MBITS = 100;
+/** A command may take twice as long as the uplink needs for a copy to each machine, and this much more. */
+const SPARE_MS = 60_000;
+
+interface Figures {
+  /** Of the file, across the uplink. */
+  readonly copies: number;
+  /** Until the last command has ended. */
+  readonly seconds: number;
+}
+
+const OPTIONS = {
+  systems: selection(namesOf(SYSTEMS), 'what to compare'),
+  machines: option(POSITIVE_COUNT, 16, 'machines that fetch the file'),
+  size: option(SIZE, '64M', 'of the file'),
+  data: DATA_OPTION,
+  json: JSON_OPTION,
+};
 
 await runBenchmark({
   description: 'Measures `swarmkeeper get URL` on many machines behind a slow uplink, against curl. Needs root.',
-  options: {
-    steps: selection(namesOf(STEPS), 'what to measure'),
-    systems: selection(SYSTEMS, 'what to compare'),
-    machines: option(POSITIVE_COUNT, 16, 'machines that fetch the file'),
-    size: option(SIZE, '256M', 'of the file'),
-    gap: option(NOT_NEGATIVE, 60, 'seconds between the first machine and the others in the step apart'),
-    rounds: option(POSITIVE_COUNT, 1, 'interleaved rounds; medians are printed'),
-    program: optional(PATH, 'another bin/swarmkeeper, to compare with'),
-    data: DATA_OPTION,
-    json: JSON_OPTION,
-  },
-  examples: ['--steps together,alone --systems swarmkeeper --machines 4 --size 32M'],
-  check({ steps, machines }) {
-    if (steps.includes('apart') && machines < 2) throw new UsageError('--machines: the step apart needs at least two');
+  options: OPTIONS,
+  examples: ['--systems swarmkeeper --machines 4 --size 32M'],
+  check() {
     const missing = missingPrograms('nginx', 'curl');
     if (missing) throw new UsageError(missing);
   },
-  subject: ({ program }) => checkoutOr(program),
-  async run({ steps, systems, machines, size: bytes, gap: gapSeconds, rounds: count, data }, report, launcher) {
-    const fetchers = { swarmkeeper: swarmkeeper(launcher), curl };
-    const setting = { machines, bytes, gapSeconds, folder: scratchFolder(data) };
+  async run(options, report) {
+    const { systems, machines, size } = options;
     report.lines(
-      `${format(bytes / MIB, 1)} MiB behind ${UPLINK_MBITS} Mbit/s; ${machines} machines at ${LAN_MBITS} Mbit/s; ` +
-        `one is ${gapSeconds} s earlier; rounds: ${count}`,
+      `${format(size / MIB, 1)} MiB behind ${UPLINK_MBITS} Mbit/s; ${machines} machines at ${LAN_MBITS} Mbit/s`,
     );
-    const rounds: Round[] = [];
-    for (let number = 1; number <= count; number++) {
-      const round: Round = { swarmkeeper: {}, curl: {} };
-      rounds.push(round);
-      for (const step of steps) {
-        // It makes no difference to curl that another machine has the file.
-        for (const name of systems.filter((each) => each !== 'curl' || step !== 'apart')) {
-          await report.attempt(`round ${number} of ${count}, ${step}, ${name}`, async () => {
-            const figures = await STEPS[step](fetchers[name], setting);
-            console.error(`  ${JSON.stringify(figures)}`);
-            Object.assign(round[name], figures);
-          });
-        }
-      }
+    const figures: Partial<Record<keyof typeof SYSTEMS, Figures>> = {};
+    for (const name of systems) {
+      await report.attempt(name, async () => {
+        figures[name] = await runTrial(SYSTEMS[name], options);
+      });
     }
-    report.results({ machines, bytes, gapSeconds, rounds });
-    reportRounds(report, systems, rounds);
+    const rows = Object.entries(figures).map(([name, own]) => [name, format(own.copies, 2), format(own.seconds, 2)]);
+    report.results({ machines, bytes: size, figures });
+    report.table([['', 'copies across the uplink', 'seconds'], ...rows]);
+    report.atMost('copies across the uplink', 1.1, figures.swarmkeeper?.copies);
+    report.atLeast('seconds: curl / ours', 6, Number(figures.curl?.seconds) / Number(figures.swarmkeeper?.seconds));
   },
 });
 
-function reportRounds(report: Report, systems: readonly SystemName[], rounds: readonly Round[]): void {
-  const middle = (value: (round: Round) => number | undefined) => median(rounds.map(value).filter(isMeasured));
-  const figureOf = (name: SystemName, figure: Figure) => middle((round) => round[name][figure]);
-  const ofCurl = (figure: Figure) => middle((round) => round.swarmkeeper[figure]! / round.curl[figure]!);
-  const rows = namesOf(FIGURES).flatMap((figure) => {
-    const values = systems.map((name) => figureOf(name, figure));
-    const cells = values.map((value) => (isMeasured(value) ? format(value, 2) : ''));
-    return values.some(isMeasured) ? [[FIGURES[figure], ...cells]] : [];
-  });
-  const growth = middle(({ swarmkeeper: ours }) => ours.largerPeak! / ours.peak!);
-  if (rows.length > 0) report.table([['', ...systems], ...rows]);
-  report.atMost(FIGURES.togetherCopies, MOST_COPIES, figureOf('swarmkeeper', 'togetherCopies'));
-  report.atMost(FIGURES.apartCopies, MOST_COPIES, figureOf('swarmkeeper', 'apartCopies'));
-  report.atLeast('all together, time of the last: curl / ours', 6, 1 / ofCurl('togetherEnded'));
-  report.atMost('alone, time: ours / curl and sha256sum', 1.15, ofCurl('aloneEnded'));
-  report.atMost(`peak memory: a file ${LARGER} times as large / the file`, 1.1, growth);
+/** Each trial has a new room and a new file, so no machine remembers anything. @throws Error if a copy is missing or wrong */
+async function runTrial(fetcher: Fetcher, { machines, size, data }: Values<typeof OPTIONS>): Promise<Figures> {
+  await using room = new Room({ receivers: machines, mbits: LAN_MBITS, parent: scratchFolder(data) });
+  const site = await openSite(room, size, UPLINK_MBITS);
+  const copyMs = (size * 8) / (UPLINK_MBITS * 1_000);
+  const deadlineMs = Math.ceil(2 * machines * copyMs + SPARE_MS);
+  const beganMs = performance.now();
+  await Promise.all(
+    room.receivers.map(async (machine) => {
+      const { code, signal, stdout, stderr } = await room.start(machine, fetcher(site)).ended(deadlineMs);
+      if (code !== 0)
+        throw new Error(`the command on ${machine.name} ended with ${signal ?? code}:\n${stdout}${stderr}`);
+    }),
+  );
+  const figures = { copies: site.copies(), seconds: (performance.now() - beganMs) / 1000 };
+  for (const machine of room.receivers) await site.verify(machine);
+  return figures;
 }

@@ -10,11 +10,11 @@ import { memoryMib } from '../memory-use.ts';
 import type { Program } from '../program.ts';
 import { CountingTracker } from './counting-tracker.ts';
 import type { Seeder, SeederFolders } from './seeders.ts';
-import { whileRunning } from './trials.ts';
 
 const FILE_BYTES = 1_000;
 /** V8 collects the garbage of a start for about 25 seconds, and the peer returns free memory every 30. */
 const SETTLE_MS = 62_000;
+const PATIENCE_MS = 300_000;
 
 export interface Duration {
   readonly wallS: number;
@@ -116,6 +116,13 @@ function makeTorrents(folder: string, count: number, trackerUrl: string): Omit<S
     writeFileSync(join(torrents, `${number}.torrent`), encodeMetainfo(info, { trackers: [[trackerUrl]] }));
   }
   return { torrents, files };
+}
+
+/** @throws Error if the program ends, or the work takes too long */
+async function whileRunning(program: Program<unknown>, work: Promise<unknown>): Promise<void> {
+  const late = delay(PATIENCE_MS, `was not done within ${PATIENCE_MS} ms`, { ref: false });
+  const problem = await Promise.race([work.then(() => undefined), program.ended.then(() => 'ended too early'), late]);
+  if (problem) throw new Error(`a peer ${problem}`);
 }
 
 function secondsSince(ms: number): number {

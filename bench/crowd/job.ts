@@ -1,25 +1,13 @@
 import type { NetworkOptions } from '../../test/network/crowd/room-network.ts';
-import type { NetworkName } from './networks.ts';
-import type { Source } from './payload.ts';
+import type { Payload } from './payload.ts';
 import type { SystemName } from './systems.ts';
 import type { Figures } from './trial.ts';
 
-export interface Measured extends Figures {
-  /** The CPU time of a receiver that gets such a file alone, or NaN. */
-  readonly aloneMs: number;
-}
-
-export type Round = Partial<Record<SystemName, Measured>>;
+export type Round = Partial<Record<SystemName, Figures>>;
 
 /** One payload on one network, as `--json` prints it. */
-export interface Job {
-  readonly machines: number;
-  readonly kib: number;
-  readonly mbits: number;
-  readonly network: NetworkName;
+export interface Job extends Payload {
   readonly layout: NetworkOptions;
-  /** Undefined for random bytes. */
-  readonly source: Source | undefined;
   readonly rounds: readonly Round[];
 }
 

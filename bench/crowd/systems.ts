@@ -1,7 +1,7 @@
 /** The ways to give a file or folder to a room. Peers and servers run beforehand. */
 
 import { execFileSync } from 'node:child_process';
-import { rmSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { missingLibtorrent, missingPrograms } from '../../test/harness/programs.ts';
 import { Crowd, type Verb } from '../../test/network/crowd/crowd.ts';
@@ -11,7 +11,7 @@ import { UsageError } from '../runner/options.ts';
 import { startNginx } from './nginx.ts';
 import { startRsyncDaemon } from './rsync-daemon.ts';
 
-export const RIVALS = ['libtorrent', 'curl', 'rsync'] as const;
+const RIVALS = ['libtorrent', 'curl', 'rsync'] as const;
 type Rival = (typeof RIVALS)[number];
 
 export const SYSTEM_NAMES = ['share', 'send', ...RIVALS] as const;
@@ -33,11 +33,9 @@ export interface System {
   /** Does the work that is not timed. */
   prepare?(file: RoomFile): void;
   /** Resolves when the job is done. */
-  handOut(file: RoomFile, to: readonly RoomMachine[]): Promise<readonly Arrival[]>;
+  handOut(file: RoomFile): Promise<readonly Arrival[]>;
   /** Returns the process that receives, if one keeps running. */
   pidOf?(machine: RoomMachine): number;
-  /** Closes the file and its copies, which will be deleted. */
-  release?(file: RoomFile, to: readonly RoomMachine[]): Promise<unknown>;
 }
 
 /** @throws UsageError if a program of these systems is not installed */
@@ -49,42 +47,26 @@ export function checkSystems(names: readonly SystemName[]): void {
 }
 
 /** @param program the launcher of Swarmkeeper */
-export async function startSystems(
-  names: readonly SystemName[],
-  room: Room,
-  program: string,
-): Promise<Map<SystemName, System>> {
-  const crowd = new Crowd(room, { program, deadlineMs: DEADLINE_MS });
-  if (names.some(isOurs)) await crowd.start();
-  const systems = new Map<SystemName, System>();
-  for (const name of new Set(names)) {
-    systems.set(name, isOurs(name) ? swarmkeeper(room, crowd, name) : await { libtorrent, curl, rsync }[name](room));
-  }
-  return systems;
-}
-
-export function isOurs(name: SystemName): name is Verb {
-  return name === 'share' || name === 'send';
+export async function startSystem(name: SystemName, room: Room, program: string): Promise<System> {
+  if (name === 'share' || name === 'send') return await swarmkeeper(room, name, program);
+  return await { libtorrent, curl, rsync }[name](room);
 }
 
 /** Runs the commands of the README, which must find the machines of a whole room themselves. */
-function swarmkeeper(room: Room, crowd: Crowd, verb: Verb): System {
+async function swarmkeeper(room: Room, verb: Verb, program: string): Promise<System> {
+  const crowd = new Crowd(room, { program, deadlineMs: DEADLINE_MS });
+  await crowd.start();
   return {
-    handOut(file, machines) {
-      const to = machines.length === room.receivers.length ? 'all' : machines;
-      return crowd.handOut(verb, file, { to, keepsEdits: verb === 'send' });
-    },
+    handOut: (file) => crowd.handOut(verb, file, { to: 'all', keepsEdits: verb === 'send' }),
     pidOf: (machine) => crowd.pidOf(machine),
   };
 }
 
 async function libtorrent(room: Room): Promise<System> {
   const start = (machine: RoomMachine) => LibtorrentPeer.start(room, machine, DEADLINE_MS);
-  const [seeder, ...peers] = await Promise.all([room.sender, ...room.receivers].map(start));
-  const peerOn = (machine: RoomMachine) => peers[room.receivers.indexOf(machine)];
+  const [seeder, ...leechers] = await Promise.all([room.sender, ...room.receivers].map(start));
   return {
-    async handOut(file, to) {
-      const leechers = to.map(peerOn);
+    async handOut(file) {
       const torrent = await seeder.seed(file);
       // A peer without the torrent would refuse connections, and the others would wait before they try again.
       await Promise.all(leechers.map((peer) => peer.add(file, torrent)));
@@ -93,8 +75,7 @@ async function libtorrent(room: Room): Promise<System> {
         leechers.map((peer, i) => peer.download(file, [seeder.address, ...addresses.slice(0, i)])),
       );
     },
-    pidOf: (machine) => peerOn(machine).pid,
-    release: (file, to) => Promise.all([seeder, ...to.map(peerOn)].map((peer) => peer.remove(file))),
+    pidOf: (machine) => leechers[room.receivers.indexOf(machine)].pid,
   };
 }
 
@@ -114,8 +95,7 @@ async function curl(room: Room): Promise<System> {
       execFileSync('tar', ['--create', '--file', archiveOf(file), file.name], { cwd: room.sender.home });
       execFileSync('sync', [archiveOf(file)]);
     },
-    handOut: (file, to) => fetchOnAll(room, file, to, commandFor(file)),
-    release: async (file) => rmSync(archiveOf(file), { force: true }),
+    handOut: (file) => fetchOnAll(room, file, commandFor(file)),
   };
 }
 
@@ -123,20 +103,15 @@ async function rsync(room: Room): Promise<System> {
   const url = await startRsyncDaemon(room, room.sender.home);
   // Without --inplace, it would write each file under a temporary name and then rename it.
   const command = ['rsync', '--archive', '--compress', '--inplace'];
-  return { handOut: (file, to) => fetchOnAll(room, file, to, [...command, `${url}${file.name}`, '.']) };
+  return { handOut: (file) => fetchOnAll(room, file, [...command, `${url}${file.name}`, '.']) };
 }
 
-/** Runs a command that downloads into the home folder, on all these machines at the same time. */
-function fetchOnAll(
-  room: Room,
-  file: RoomFile,
-  machines: readonly RoomMachine[],
-  command: readonly string[],
-): Promise<Arrival[]> {
+/** Runs a command that downloads into the home folder, on all receivers at the same time. */
+function fetchOnAll(room: Room, file: RoomFile, command: readonly string[]): Promise<Arrival[]> {
   const fetchOn = async (machine: RoomMachine): Promise<Arrival> => {
     const { code, stderr } = await room.start(machine, command).ended(DEADLINE_MS);
     if (code !== 0) throw new Error(`${command.join(' ')} failed on ${machine.name}: ${stderr}`);
     return { path: join(machine.home, file.name), atMs: performance.now() };
   };
-  return Promise.all(machines.map(fetchOn));
+  return Promise.all(room.receivers.map(fetchOn));
 }

@@ -1,4 +1,3 @@
-import { rmSync } from 'node:fs';
 import { type Room, type RoomMachine, verifyCopies } from '../../test/network/crowd/room.ts';
 import { processSeconds, programsRest } from '../cpu-use.ts';
 import { memoryMib } from '../memory-use.ts';
@@ -19,18 +18,13 @@ export interface Figures {
   readonly packets: number;
   /** Bytes that left the sender, with all headers, relative to the file. */
   readonly copies: number;
-  /** The same for the bytes that crossed the air, and the cable between two switches. NaN if the room has none. */
+  /** The same for the bytes that crossed the air. NaN in a wired room. */
   readonly airCopies: number;
-  readonly cableCopies: number;
 }
 
-/** Hands out a new file or folder, and deletes it again. @throws Error if the job fails, or a copy differs */
-export async function runTrial(
-  room: Room,
-  system: System,
-  payload: Payload,
-  to: readonly RoomMachine[],
-): Promise<Figures> {
+/** Hands out a new file or folder. @throws Error if the job fails, or a copy differs */
+export async function runTrial(room: Room, system: System, payload: Payload): Promise<Figures> {
+  const to = room.receivers;
   const mean = (read: (machine: RoomMachine) => number) => to.reduce((sum, each) => sum + read(each), 0) / to.length;
   const ofPeers = (read: (pid: number) => number) =>
     mean((each) => (system.pidOf ? read(system.pidOf(each)) : Number.NaN));
@@ -41,7 +35,6 @@ export async function runTrial(
       packets: mean((machine) => packets.get(machine)!),
       sentBytes: room.lan.sentBytes().get(room.sender)!,
       airBytes: room.airBytes(),
-      cableBytes: room.cableBytes(),
     };
   };
 
@@ -50,17 +43,13 @@ export async function runTrial(
   await programsRest();
   const before = readCounters();
   const beganMs = performance.now();
-  const arrivals = await system.handOut(file, to);
+  const arrivals = await system.handOut(file);
   const endedMs = performance.now();
   const memory = ofPeers((pid) => memoryMib(pid, 'private'));
   await programsRest(AFTERMATH_MS);
   const after = readCounters();
 
   verifyCopies(file, arrivals);
-  // The rivals do not sync, so the system would write their copies during the next trial.
-  // And a peer that kept its copy of real data could take the next one from its own disk.
-  await system.release?.(file, to);
-  for (const { path } of [file, ...arrivals]) rmSync(path, { recursive: true });
   return {
     seconds: (endedMs - beganMs) / 1000,
     lastSeconds: (Math.max(...arrivals.map(({ atMs }) => atMs)) - beganMs) / 1000,
@@ -69,6 +58,5 @@ export async function runTrial(
     packets: after.packets - before.packets,
     copies: (after.sentBytes - before.sentBytes) / file.bytes,
     airCopies: (after.airBytes - before.airBytes) / file.bytes,
-    cableCopies: (after.cableBytes - before.cableBytes) / file.bytes,
   };
 }

@@ -4,7 +4,7 @@ import { format } from '../table.ts';
 import { type Distribution, distributionOf } from './distribution.ts';
 import { FAULTS } from './faults.ts';
 import { stepsLine } from './steps.ts';
-import { sites, swarmkeeper, unicast } from './swarmkeeper.ts';
+import { sites, swarmkeeper } from './swarmkeeper.ts';
 import type { Trial } from './trial.ts';
 
 /** If a client sent a request later than this, the gap that it measured is too long. */
@@ -40,7 +40,6 @@ function rowsOf(trials: readonly TrialOf[]): Row[] {
 const TARGETS = [
   { system: swarmkeeper, fault: FAULTS.kill, figure: 'median', bound: 150 },
   { system: swarmkeeper, fault: FAULTS.kill, figure: 'p99', bound: 500 },
-  { system: unicast, fault: FAULTS.kill, figure: 'median', bound: 100 },
   { system: sites, fault: FAULTS.kill, figure: 'median', bound: 300 },
   { system: swarmkeeper, fault: FAULTS.stop, figure: 'median', bound: 500 },
   { system: swarmkeeper, fault: FAULTS.stop, figure: 'p99', bound: 1000 },

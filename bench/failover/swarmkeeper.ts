@@ -1,5 +1,4 @@
 /** Three instances of Swarmkeeper. One client asks by multicast, another asks a slave that survives. */
-import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
@@ -21,31 +20,10 @@ export const swarmkeeper: System = {
   start: (directory, setup) => runWithSetup(directory, setup, LAUNCHER),
 };
 
-/** The same with `--commit all`. */
-export const commitAll: System = {
-  name: 'swarmkeeper, commit all',
-  start: (directory, setup) => runWithSetup(directory, setup, LAUNCHER, ['--commit', 'all']),
-};
-
 /** The same with the last release. */
 export const release: System = {
   name: `swarmkeeper ${LAST_RELEASE.version}`,
   start: async (directory, setup) => runWithSetup(directory, setup, (await installRelease(LAST_RELEASE)).launcher),
-};
-
-/** On the same machine, but each instance is alone in its multicast group and knows only the first one. */
-export const unicast: System = {
-  name: 'swarmkeeper, unicast',
-  start(directory) {
-    const port = randomInt(30_000, 32_000);
-    return run(directory, (i) => ({
-      args: [
-        ...['--member-port', `${i === 0 ? port : 0}`, '--member', `127.0.0.1:${port}`],
-        // The last group counts.
-        ...['--member-group', `239.255.0.${i + 1}:${port}`],
-      ],
-    }));
-  },
 };
 
 /** Each instance is at its own site, and the clients are close to all of them. Needs root, for network namespaces. */

@@ -3,9 +3,7 @@ import { mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Machine, ShapedLan } from '../../test/network/shaped-lan.ts';
-import { endedProgramSeconds, processSeconds, programSeconds } from '../cpu-use.ts';
-import { type MemoryKind, memoryBytes } from '../memory-use.ts';
-import { countStatCalls, writtenBytes } from './process-counters.ts';
+import { endedProgramSeconds, programSeconds } from '../cpu-use.ts';
 import { FOLDER, type FolderSystem, type RunningSystem, type Seat } from './system.ts';
 
 const POLL_MS = 20;
@@ -20,28 +18,13 @@ export type Change = (folder: string) => readonly string[];
 export interface Cost {
   /** Until all followers have the change. */
   readonly seconds: number;
-  /** Of all programs on all machines. */
-  readonly processorSeconds: number;
-  /** Bytes at the network cards, with all headers: of the follower that received most, and of the publisher. */
-  readonly received: number;
+  /** Bytes that left the publisher's network card, with all headers. */
   readonly sent: number;
 }
 
-/** The means of several equal changes. The bytes are NaN for a system without lasting processes. */
-export interface MeanCost {
-  readonly processorSeconds: number;
-  readonly publisherWritten: number;
-  readonly followerWritten: number;
-}
-
-/** `follower` is the first one. */
-export type Role = 'publisher' | 'follower';
-
 /** One system with a publisher and its followers. */
 export class Stage {
-  /** Set it before the first change, to use `usedBytes`. */
-  isProbed = false;
-  readonly system: FolderSystem;
+  readonly #system: FolderSystem;
   readonly #lan: ShapedLan;
   readonly #directory: string;
   readonly #publisher: Seat;
@@ -50,7 +33,7 @@ export class Stage {
 
   /** @param machines the publisher's comes first */
   constructor(system: FolderSystem, lan: ShapedLan, machines: readonly Machine[], directory: string) {
-    this.system = system;
+    this.#system = system;
     this.#lan = lan;
     this.#directory = directory;
     [this.#publisher, ...this.#followers] = machines.map((machine) => ({
@@ -66,102 +49,21 @@ export class Stage {
     const paths = change(folderOf(this.#publisher));
     // Otherwise the first program that syncs would pay for writing the original.
     if (!this.#running) spawnSync('sync');
-    const [beganMs, usedS] = [performance.now(), usedSeconds()];
-    const [receivedBefore, sentBefore] = [this.#lan.receivedBytes(), this.#lan.sentBytes()];
-    this.#running ??= await this.system.start(this.#publisher, this.#followers, this.isProbed);
+    const sentBytes = () => this.#lan.sentBytes().get(this.#publisher.machine)!;
+    const sentBefore = sentBytes();
+    const beganMs = performance.now();
+    this.#running ??= await this.#system.start(this.#publisher, this.#followers);
     await this.#arrived(paths, this.#running.update());
     const seconds = (performance.now() - beganMs) / 1000;
     await quiet();
-    const [received, { machine }] = [this.#lan.receivedBytes(), this.#publisher];
-    const cost = {
-      seconds,
-      processorSeconds: usedSeconds() - usedS,
-      received: Math.max(
-        ...this.#followers.map((each) => received.get(each.machine)! - receivedBefore.get(each.machine)!),
-      ),
-      sent: this.#lan.sentBytes().get(machine)! - sentBefore.get(machine)!,
-    };
+    const sent = sentBytes() - sentBefore;
     for (const follower of this.#followers) this.#compare(follower);
-    return cost;
-  }
-
-  /**
-   * Makes a change several times, each when the programs are quiet again. Call `measure` first.
-   * The system counts CPU time in steps of 10 ms, so it is read only before the first change and after the last.
-   * @throws if a copy differs afterwards
-   */
-  async measureMean(change: Change, times: number): Promise<MeanCost> {
-    const usedS = usedSeconds();
-    const publisherBefore = this.#writtenBytes('publisher');
-    const followerBefore = this.#writtenBytes('follower');
-    for (let done = 0; done < times; done++) await this.repeat(change, 1);
-    const cost = {
-      processorSeconds: (usedSeconds() - usedS) / times,
-      publisherWritten: (this.#writtenBytes('publisher') - publisherBefore) / times,
-      followerWritten: (this.#writtenBytes('follower') - followerBefore) / times,
-    };
-    for (const follower of this.#followers) this.#compare(follower);
-    return cost;
-  }
-
-  /** The same for the `stat` calls of the first follower; NaN if it has no lasting process. */
-  async meanStatCalls(change: Change, times: number): Promise<number> {
-    const pid = this.#pidOf('follower');
-    if (pid === undefined) return Number.NaN;
-    const calls = await countStatCalls(pid, join(this.#directory, 'calls'), async () => {
-      for (let done = 0; done < times; done++) await this.repeat(change, 1);
-    });
-    return calls / times;
-  }
-
-  /** Changes nothing for this long. Returns the share of a core that the first follower used. */
-  async idleShare(seconds: number): Promise<number> {
-    const pid = this.#pidOf('follower')!;
-    const usedS = processSeconds(pid);
-    await delay(seconds * 1000);
-    return (processSeconds(pid) - usedS) / seconds;
-  }
-
-  /**
-   * Makes a change many times, each as soon as all have the last one. Call `measure` first.
-   * @param arrived is called after each
-   */
-  async repeat(change: Change, times: number, arrived?: () => void): Promise<void> {
-    for (let done = 0; done < times; done++) {
-      await this.#arrived(change(folderOf(this.#publisher)), this.#running!.update());
-      arrived?.();
-    }
-    await quiet();
-  }
-
-  /** Returns the bytes that a file takes on the first follower's disk. */
-  diskBytes(path: string): number {
-    return statSync(join(folderOf(this.#followers[0]), path)).blocks * 512;
-  }
-
-  /** Returns the memory of a process, in bytes; NaN if it has ended. */
-  memoryBytes(role: Role, kind: MemoryKind): number {
-    const pid = this.#pidOf(role);
-    return pid === undefined ? Number.NaN : memoryBytes(pid, kind);
-  }
-
-  /** Returns the memory that the publisher uses after a garbage collection; NaN if the system cannot tell. */
-  async usedBytes(): Promise<number> {
-    return (await this.#running?.usedBytes?.()) ?? Number.NaN;
+    return { seconds, sent };
   }
 
   async close(): Promise<void> {
     await this.#running?.stop();
     rmSync(this.#directory, { recursive: true, force: true });
-  }
-
-  #pidOf(role: Role): number | undefined {
-    return role === 'publisher' ? this.#running?.publisherPid : this.#running?.followerPid;
-  }
-
-  #writtenBytes(role: Role): number {
-    const pid = this.#pidOf(role);
-    return pid === undefined ? Number.NaN : writtenBytes(pid);
   }
 
   /** Waits for the system's own report, and until each path has the original's length and time everywhere. */
@@ -170,7 +72,7 @@ export class Stage {
     const giveUpMs = performance.now() + PATIENCE_MS;
     const wait = async () => {
       if (performance.now() > giveUpMs)
-        throw new Error(`${this.system.name} did not finish in ${PATIENCE_MS / 1000} s`);
+        throw new Error(`${this.#system.name} did not finish in ${PATIENCE_MS / 1000} s`);
       await (isReported ? delay(POLL_MS) : Promise.race([delay(POLL_MS), reported.then(() => (isReported = true))]));
     };
     while (!isReported) await wait();
@@ -182,7 +84,7 @@ export class Stage {
   #compare(follower: Seat): void {
     const args = ['--recursive', '--brief', '--exclude=.stfolder', folderOf(this.#publisher), folderOf(follower)];
     const { status, stdout } = spawnSync('diff', args, { encoding: 'utf8' });
-    if (status !== 0) throw new Error(`the copy of ${this.system.name} differs: ${stdout.split('\n')[0]}`);
+    if (status !== 0) throw new Error(`the copy of ${this.#system.name} differs: ${stdout.split('\n')[0]}`);
   }
 }
 

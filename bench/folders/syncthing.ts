@@ -9,8 +9,6 @@ const PORT = 22_000;
 /** All machines are paired with each other, so that followers can help each other. It watches with its shortest delay. */
 export const syncthing: FolderSystem = {
   name: 'syncthing',
-  // This leaves out its hourly scan, in its favour.
-  idleSeconds: () => 60,
   async start(publisher, followers) {
     const seats = [publisher, ...followers];
     const devices = seats.map((seat) => ({ id: createIdentity(seat), host: seat.machine.host }));
@@ -22,8 +20,6 @@ export const syncthing: FolderSystem = {
       running.push(await seat.machine.run(() => startProgram(command, async () => {})));
     }
     return {
-      publisherPid: running[0].pid,
-      followerPid: running[1].pid,
       update: async () => {},
       async stop() {
         await Promise.all(running.map((program) => program.stop('SIGKILL')));

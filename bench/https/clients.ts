@@ -19,7 +19,7 @@ const secureContext = createSecureContext({ ecdhCurve: 'X25519', ca: [] });
 const TIMEOUT_MS = 10_000;
 
 /** Returns true if the reply has peers. */
-export async function announceByHttps(port: number, { source, target }: HttpsAnnounce): Promise<boolean> {
+async function announceByHttps(port: number, { source, target }: HttpsAnnounce): Promise<boolean> {
   const where = { host: '127.0.0.1', port, localAddress: source };
   const socket = connect({ ...where, secureContext, rejectUnauthorized: false });
   socket.setTimeout(TIMEOUT_MS, () => socket.destroy());

@@ -1,7 +1,7 @@
-"""libtorrent as a peer with one torrent, for benchmarks: libtorrent-peer.py seed|leech HOST PORT TORRENT FOLDER tcp|utp
+"""libtorrent as a peer with one torrent, for benchmarks: libtorrent-peer.py seed|leech HOST PORT TORRENT FOLDER
 
-All other settings keep libtorrent's defaults. Prints {"event":"ready"} when it can upload, and {"event":"done"} when the
-download is complete.
+It uses only TCP. All other settings keep libtorrent's defaults. Prints {"event":"ready"} when it can upload,
+and {"event":"done"} when the download is complete.
 """
 
 import json
@@ -11,8 +11,8 @@ import sys
 import libtorrent
 
 
-def main(mode, host, port, torrent, folder, transport):
-    session = libtorrent.session(settings(host, port, transport))
+def main(mode, host, port, torrent, folder):
+    session = libtorrent.session(settings(host, port))
     # libtorrent writes a byte to this pipe when alerts arrive. Not wait_for_alert: it can crash, see test/clients/README.md.
     alerts_arrived, notify = os.pipe()
     session.set_alert_fd(notify)
@@ -33,7 +33,7 @@ def main(mode, host, port, torrent, folder, transport):
         os.read(alerts_arrived, 1)
 
 
-def settings(host, port, transport):
+def settings(host, port):
     return {
         "listen_interfaces": f"{host}:{port}",
         "alert_mask": libtorrent.alert.category_t.status_notification,
@@ -41,7 +41,8 @@ def settings(host, port, transport):
         "enable_lsd": False,
         "enable_natpmp": False,
         "enable_upnp": False,
-        **{f"enable_{way}_{each}": each == transport for way in ("incoming", "outgoing") for each in ("tcp", "utp")},
+        "enable_incoming_utp": False,
+        "enable_outgoing_utp": False,
         # Otherwise libtorrent allows only the path /announce for trackers on a loopback address, to prevent forged requests.
         "ssrf_mitigation": False,
     }

@@ -8,27 +8,17 @@ const PEER = join(import.meta.dirname, 'libtorrent-peer.py');
 /** Debian's package of the bindings is made for this Python. */
 const PYTHON = '/usr/bin/python3';
 
-/** Enough to measure its uTP, which reaches 5 to 20 MiB/s. */
-const UTP_BYTES = 64 * 2 ** 20;
+export const libtorrent: TransferSystem = {
+  async seed(task) {
+    const program = await startProgram(command('seed', task), (child) => announced(child, 'ready'));
+    return { program, done: Promise.resolve() };
+  },
+  async leech(task) {
+    const program = await startProgram(command('leech', task), async (child) => ({ done: announced(child, 'done') }));
+    return { program, done: program.ready.done };
+  },
+};
 
-export const libtorrent = over('tcp', 'libtorrent', Number.POSITIVE_INFINITY);
-export const libtorrentUtp = over('utp', 'libtorrent-utp', UTP_BYTES);
-
-function over(transport: 'tcp' | 'utp', name: string, maxBytes: number): TransferSystem {
-  const command = (
-    mode: 'seed' | 'leech',
-    { host, port, content, folder }: PeerTask,
-  ): readonly [string, ...string[]] => [PYTHON, PEER, mode, host, `${port}`, content.torrent, folder, transport];
-  return {
-    name,
-    maxBytes,
-    async seed(task) {
-      const program = await startProgram(command('seed', task), (child) => announced(child, 'ready'));
-      return { program, done: Promise.resolve() };
-    },
-    async leech(task) {
-      const program = await startProgram(command('leech', task), async (child) => ({ done: announced(child, 'done') }));
-      return { program, done: program.ready.done };
-    },
-  };
+function command(mode: 'seed' | 'leech', { host, port, content, folder }: PeerTask): [string, ...string[]] {
+  return [PYTHON, PEER, mode, host, `${port}`, content.torrent, folder];
 }

@@ -6,32 +6,23 @@ import { LAUNCHER } from '../runner/install.ts';
 import { announced } from './events.ts';
 import type { PeerTask, TransferSystem } from './system.ts';
 
-export const swarmkeeper = over('tcp', 'swarmkeeper');
-export const swarmkeeperUtp = over('utp', 'swarmkeeper-utp');
-export const swarmkeeperRc4 = over('tcp', 'swarmkeeper-rc4', '--encryption', 'require');
+export const swarmkeeper: TransferSystem = {
+  async seed(task) {
+    const { content, home } = task;
+    const path = join(content.folder, content.name);
+    const args = [path, '--torrents', home, '--announce', content.trackerUrl];
+    const program = await startProgram([LAUNCHER, 'share', ...args, ...options(task)], (child) =>
+      announced(child, 'seeding'),
+    );
+    return { program, done: Promise.resolve() };
+  },
+  async leech(task) {
+    const command = ['get', task.content.torrent, '-o', task.folder, ...options(task)];
+    const program = await startProgram([LAUNCHER, ...command], async (child) => ({ done: announced(child, 'done') }));
+    return { program, done: program.ready.done };
+  },
+};
 
-/** @param more options for both commands */
-function over(transport: 'tcp' | 'utp', name: string, ...more: string[]): TransferSystem {
-  const options = ({ host, port, home }: PeerTask) => [
-    ...['--host', host, '--port', `${port}`, '--data', home],
-    ...['--transport', transport, ...more, '--json'],
-  ];
-  return {
-    name,
-    maxBytes: Number.POSITIVE_INFINITY,
-    async seed(task) {
-      const { content, home } = task;
-      const path = join(content.folder, content.name);
-      const args = [path, '--torrents', home, '--announce', content.trackerUrl];
-      const program = await startProgram([LAUNCHER, 'share', ...args, ...options(task)], (child) =>
-        announced(child, 'seeding'),
-      );
-      return { program, done: Promise.resolve() };
-    },
-    async leech(task) {
-      const command = ['get', task.content.torrent, '-o', task.folder, ...options(task)];
-      const program = await startProgram([LAUNCHER, ...command], async (child) => ({ done: announced(child, 'done') }));
-      return { program, done: program.ready.done };
-    },
-  };
+function options({ host, port, home }: PeerTask): string[] {
+  return ['--host', host, '--port', `${port}`, '--data', home, '--transport', 'tcp', '--json'];
 }

@@ -21,20 +21,8 @@ export interface RunningPeer {
 
 /** A BitTorrent client to measure, started with the settings of an ordinary user. */
 export interface TransferSystem {
-  readonly name: string;
-  /** Larger contents would take minutes. */
-  readonly maxBytes: number;
-  /** It is not a client but the limit of the machine. It copies a single file, and only to itself. */
-  readonly isLimit?: true;
   /** Resolves when it can send. */
   seed(task: PeerTask): Promise<RunningPeer>;
   /** Resolves when its process runs. */
   leech(task: PeerTask): Promise<RunningPeer>;
 }
-
-/** The port for a program's RPC. */
-export function rpcPort({ port }: PeerTask): number {
-  return port + RPC_PORT_OFFSET;
-}
-
-const RPC_PORT_OFFSET = 100;

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { encode } from '../../src/bittorrent/bencode.ts';
 
+const HOST = '127.0.0.1';
 const INTERVAL_S = 1800;
 
 export interface PeerAddress {
@@ -20,22 +21,19 @@ export class BenchTracker {
   #addresses: readonly PeerAddress[] = [];
   readonly #there = new Set<PeerAddress>();
   readonly #announced = new EventEmitter();
-  /** Resolves when announces may be answered. */
-  #opened: Promise<void> = Promise.resolve();
 
-  static async open(host = '127.0.0.1'): Promise<BenchTracker> {
+  static async open(): Promise<BenchTracker> {
     const server = createServer();
-    server.listen(0, host);
+    server.listen(0, HOST);
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
     const close = () => {
       server.closeAllConnections();
       return once(server.close(), 'close');
     };
-    const tracker = new BenchTracker(`http://${host}:${port}/announce`, close);
-    server.on('request', async ({ url }, response) => {
+    const tracker = new BenchTracker(`http://${HOST}:${port}/announce`, close);
+    server.on('request', ({ url }, response) => {
       tracker.#record(url!);
-      await tracker.#opened;
       response.end(tracker.#answer(url!));
     });
     return tracker;
@@ -50,13 +48,6 @@ export class BenchTracker {
   expect(addresses: readonly PeerAddress[]): void {
     this.#addresses = addresses;
     this.#there.clear();
-  }
-
-  /** Answers nobody until the returned function is called, so that programs that start slowly lose nothing. */
-  hold(): () => void {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#opened = promise;
-    return resolve;
   }
 
   /** Resolves when this peer has announced. */

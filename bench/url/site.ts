@@ -6,13 +6,13 @@ import { newCertificate, writeCertificate } from '../../test/harness/certificate
 import { makeRandomFile } from '../../test/harness/random-file.ts';
 import type { Room, RoomMachine } from '../../test/network/crowd/room.ts';
 import { startNginx } from '../crowd/nginx.ts';
-import { FRAME_SHARE } from '../frames.ts';
 
-export const FILE_NAME = 'model.bin';
+const FILE_NAME = 'model.bin';
+/** An Ethernet frame of 1,514 bytes carries 1,448 bytes of a file. */
+const FRAME_SHARE = 1448 / 1514;
 
 /** A server with one new file. It runs on the room's sender, whose link stands for the uplink. */
 export interface Site {
-  readonly room: Room;
   readonly url: string;
   readonly sha256: string;
   readonly certFile: string;
@@ -22,20 +22,16 @@ export interface Site {
   verify(machine: RoomMachine): Promise<void>;
 }
 
-/** @param uplinkMbits Infinity leaves the link as it is */
 export async function openSite(room: Room, bytes: number, uplinkMbits: number): Promise<Site> {
   const { lan, sender: server } = room;
-  if (Number.isFinite(uplinkMbits)) {
-    // A slow link carries single frames, and each counts with its headers.
-    server.run(() => execFileSync('ip', ['link', 'set', 'eth0', 'gso_max_segs', '1']));
-    lan.limit(server, uplinkMbits);
-  }
+  // A slow link carries single frames, and each counts with its headers.
+  server.run(() => execFileSync('ip', ['link', 'set', 'eth0', 'gso_max_segs', '1']));
+  lan.limit(server, uplinkMbits);
   makeRandomFile(join(server.home, FILE_NAME), bytes);
   const sha256 = await digestOn(server);
   const tls = writeCertificate(room.folder, newCertificate({ hosts: [server.host] }));
   await startNginx(room, tls);
   return {
-    room,
     url: `https://${server.host}/${FILE_NAME}`,
     sha256,
     certFile: tls.certFile,

@@ -12,7 +12,7 @@ export function makeRandomFile(path: string, bytes: number): void {
 }
 
 /** Random bytes, made as fast as a disk can write them. */
-export function* randomChunks(bytes: number): Generator<Uint8Array> {
+function* randomChunks(bytes: number): Generator<Uint8Array> {
   const cipher = createCipheriv('aes-128-ctr', randomBytes(16), randomBytes(16));
   const zeros = new Uint8Array(CHUNK_BYTES);
   for (let left = bytes; left > 0; left -= CHUNK_BYTES)

@@ -3,12 +3,7 @@ import { join } from 'node:path';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { ClusterLoad } from '../faults/cluster-load.ts';
-import {
-  SWARMKEEPER,
-  type SwarmkeeperInstance,
-  startSwarmkeeper,
-  temporaryFolder,
-} from '../harness/start-swarmkeeper.ts';
+import { type SwarmkeeperInstance, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { startKeepalived } from './keepalived.ts';
@@ -23,16 +18,15 @@ const SHARED = '10.69.0.100';
 export class OneAddress implements AsyncDisposable {
   readonly load: ClusterLoad;
   readonly #lan: Lan;
-  readonly #program: string;
   readonly #folder: Awaited<ReturnType<typeof temporaryFolder>>;
   readonly #network = testNetwork();
   readonly #instances = new Map<string, SwarmkeeperInstance>();
   readonly #keepalived: AsyncDisposable[] = [];
 
-  /** @param changesPerSecond how many announces the clients send @param program the launcher of the instances */
-  static async start(changesPerSecond: number, program = SWARMKEEPER): Promise<OneAddress> {
+  /** @param changesPerSecond how many announces the clients send */
+  static async start(changesPerSecond: number): Promise<OneAddress> {
     const folder = await temporaryFolder();
-    const cluster = new OneAddress(await Lan.open(NAMES), folder, changesPerSecond, program);
+    const cluster = new OneAddress(await Lan.open(NAMES), folder, changesPerSecond);
     try {
       writeFileSync(join(folder.path, 'key'), formatMemberKey(generateMemberKey()));
       await Promise.all(NAMES.map((name) => cluster.startInstance(name)));
@@ -46,14 +40,8 @@ export class OneAddress implements AsyncDisposable {
     }
   }
 
-  private constructor(
-    lan: Lan,
-    folder: Awaited<ReturnType<typeof temporaryFolder>>,
-    changesPerSecond: number,
-    program: string,
-  ) {
+  private constructor(lan: Lan, folder: Awaited<ReturnType<typeof temporaryFolder>>, changesPerSecond: number) {
     this.#lan = lan;
-    this.#program = program;
     this.#folder = folder;
     const shared = { host: SHARED, port: PORT };
     const client = lan.host(CLIENT).address;
@@ -105,7 +93,7 @@ export class OneAddress implements AsyncDisposable {
       // Lets an instance listen on the shared address before its machine has it.
       writeFileSync('/proc/sys/net/ipv4/ip_nonlocal_bind', '1');
       const dataDir = join(this.#folder.path, name);
-      return startSwarmkeeper({ program: this.#program, network: this.#network, dataDir, args: options });
+      return startSwarmkeeper({ network: this.#network, dataDir, args: options });
     });
     this.#instances.set(name, instance);
   }

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { NetworkNamespace } from './network-namespace.ts';
 import { batch, OFFLOADING_MBITS, rateLimit } from './traffic-control.ts';
@@ -12,7 +11,6 @@ const IPV6_SETTINGS = '/proc/sys/net/ipv6/conf/eth0';
 
 /** Columns of the numbers in /proc/net/dev. */
 const PORT_RECEIVED_BYTES = 0;
-const PORT_SENT_BYTES = 8;
 const PORT_SENT_PACKETS = 9;
 
 /** A machine with its own network namespace and one link to the switch. */
@@ -79,21 +77,9 @@ export class ShapedLan implements Disposable {
     machine.run(() => batch('tc', [rateLimit('eth0', mbits), ownQueue]));
   }
 
-  /** Decides whether the machines can reach each other. They always reach the switch. */
-  connect(isConnected: boolean): void {
-    for (const { port } of this.#machines.keys()) {
-      execFileSync('bridge', ['link', 'set', 'dev', port, 'isolated', isConnected ? 'off' : 'on']);
-    }
-  }
-
   /** Returns the bytes that each machine has sent, with all headers. */
   sentBytes(): Map<Machine, number> {
     return this.#countAtPorts(PORT_RECEIVED_BYTES);
-  }
-
-  /** Returns the bytes that each machine has received, with all headers. */
-  receivedBytes(): Map<Machine, number> {
-    return this.#countAtPorts(PORT_SENT_BYTES);
   }
 
   /** Returns the packets that have arrived at each machine's card, of all protocols. */

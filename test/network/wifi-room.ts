@@ -8,27 +8,25 @@ import { Lan } from './lan.ts';
 import type { Path } from './switch.ts';
 
 /** `old` keeps a copy of version 1, and `new` gets one of version 2. Each of the three also runs a peer that shares a file of its name. */
-export const MACHINES = ['publisher', 'old', 'new'];
+const MACHINES = ['publisher', 'old', 'new'];
 const NEWEST = 'version two';
 
 /** Machines with firewalls and two versions of `lesson`. Each question returns whether its answer was right. */
 export class WifiRoom implements AsyncDisposable {
   readonly #lan: Lan;
   readonly #folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  readonly #program: string;
   readonly #running: RunningProcess[] = [];
   #publisher: RunningProcess | undefined;
   #commands = 0;
 
   /** @param askers names of further machines, which run only the questions */
-  static async open(askers: readonly string[], program = SWARMKEEPER): Promise<WifiRoom> {
-    return new WifiRoom(await Lan.open([...MACHINES, ...askers]), await temporaryFolder(), program);
+  static async open(askers: readonly string[]): Promise<WifiRoom> {
+    return new WifiRoom(await Lan.open([...MACHINES, ...askers]), await temporaryFolder());
   }
 
-  private constructor(lan: Lan, folder: Awaited<ReturnType<typeof temporaryFolder>>, program: string) {
+  private constructor(lan: Lan, folder: Awaited<ReturnType<typeof temporaryFolder>>) {
     this.#lan = lan;
     this.#folder = folder;
-    this.#program = program;
     for (const name of lan.names) lan.host(name).namespace.within(() => setFirewall(DESKTOP));
   }
 
@@ -79,12 +77,11 @@ export class WifiRoom implements AsyncDisposable {
     return this.#listsAll(asker, 'machines');
   }
 
-  send(asker: string): Promise<boolean> {
-    return this.#reachesAll(asker, 'send');
-  }
-
-  share(asker: string): Promise<boolean> {
-    return this.#reachesAll(asker, 'share', '--wait');
+  async send(asker: string): Promise<boolean> {
+    const file = join(this.#folder.path, `handout-${this.#commands++}`);
+    await writeFile(file, file);
+    const lines = await this.#ask(asker, 'send', file, '--to', 'all', '--key-file', this.#keyFile);
+    return MACHINES.every((machine) => lines.some(({ name, state }) => name === machine && state === 'done'));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -94,13 +91,6 @@ export class WifiRoom implements AsyncDisposable {
 
   get #keyFile(): string {
     return join(this.#folder.path, 'key');
-  }
-
-  async #reachesAll(asker: string, ...command: string[]): Promise<boolean> {
-    const file = join(this.#folder.path, `handout-${this.#commands++}`);
-    await writeFile(file, file);
-    const lines = await this.#ask(asker, ...command, file, '--to', 'all', '--key-file', this.#keyFile);
-    return MACHINES.every((machine) => lines.some(({ name, state }) => name === machine && state === 'done'));
   }
 
   async #listsAll(asker: string, command: string): Promise<boolean> {
@@ -135,7 +125,7 @@ export class WifiRoom implements AsyncDisposable {
   #run(machine: string, user: string, args: readonly string[]): RunningProcess {
     const data = `XDG_DATA_HOME=${this.#path(machine, user)}`;
     const named = ['--uts', 'sh', '-c', 'hostname "$0" && exec env "$@"', machine];
-    this.#running.push(this.#lan.run(machine, 'unshare', [...named, data, this.#program, ...args, '--json']));
+    this.#running.push(this.#lan.run(machine, 'unshare', [...named, data, SWARMKEEPER, ...args, '--json']));
     return this.#running.at(-1)!;
   }
 

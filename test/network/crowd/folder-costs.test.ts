@@ -1,4 +1,4 @@
-// Counts the system calls that each file of a sent folder costs, and the parses of its list. `npm run bench -- trees` has the times.
+// Counts the system calls that each file of a sent folder costs, and the parses of its list. `npm run bench -- survey` has the times.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -1,7 +1,7 @@
 """A running libtorrent, tuned for a fast local network: libtorrent-peer.py HOST PORT
 
 It keeps its files in the current folder. Each line of stdin is a JSON array: a method of `Peer`, and its arguments.
-It prints {"event": ..., "name": ...} when it is `listening`, and when a torrent is `ready`, `done` or `removed`.
+It prints {"event": ..., "name": ...} when it is `listening`, and when a torrent is `ready` or `done`.
 """
 
 import json
@@ -15,7 +15,6 @@ PIECE_BYTES = 256 * 1024
 EVENTS = {
     libtorrent.torrent_checked_alert: "ready",
     libtorrent.torrent_finished_alert: "done",
-    libtorrent.torrent_removed_alert: "removed",
 }
 
 
@@ -46,9 +45,6 @@ class Peer:
     def connect(self, name, addresses):
         for address in addresses:
             self.handles[name].connect_peer((address["host"], address["port"]))
-
-    def remove(self, name):
-        self.session.remove_torrent(self.handles.pop(name))
 
 
 def main(host, port):

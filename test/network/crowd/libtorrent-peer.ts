@@ -57,11 +57,6 @@ export class LibtorrentPeer {
     return { path: join(this.#machine.home, file.name), atMs: performance.now() };
   }
 
-  /** Closes the file, which stays on the disk. */
-  async remove(file: RoomFile): Promise<void> {
-    await this.#call('remove', file, [], 'removed');
-  }
-
   async #call(method: string, file: RoomFile, args: readonly unknown[], awaited: string): Promise<void> {
     this.#process.tell(JSON.stringify([method, file.name, ...args]));
     const what = `${file.name} is ${awaited} in libtorrent on ${this.#machine.name}`;

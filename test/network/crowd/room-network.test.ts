@@ -15,21 +15,18 @@ const CLIENT = `net.connect(${PORT}, process.argv[1]).resume()`;
 interface Transfer {
   readonly mbits: number;
   readonly airCopies: number;
-  readonly cableCopies: number;
 }
 
 async function transfer(room: Room, from: RoomMachine, to: RoomMachine): Promise<Transfer> {
   await using server = room.start(from, [process.execPath, '-e', SERVER]);
   await server.printed('the server listens', () => true);
   const airBefore = room.airBytes();
-  const cableBefore = room.cableBytes();
   const beganMs = performance.now();
   const { code, stderr } = await room.start(to, [process.execPath, '-e', CLIENT, from.host]).ended();
   if (code !== 0) throw new Error(stderr);
   return {
     mbits: (BYTES * 8) / 1000 / (performance.now() - beganMs),
     airCopies: (room.airBytes() - airBefore) / BYTES,
-    cableCopies: (room.cableBytes() - cableBefore) / BYTES,
   };
 }
 
@@ -41,12 +38,9 @@ function assertSlowerThan({ mbits }: Transfer, limitMbits: number): void {
   assert.ok(mbits <= limitMbits, `${mbits} Mbit/s instead of at most ${limitMbits}`);
 }
 
-test('a packet crosses the air once per laptop on its way, and a weak laptop needs more air time', {
-  skip,
-}, async () => {
-  const weak = { laptop: 'pc-3', slowdown: 3 };
-  await using room = new Room({ receivers: 3, mbits: 1_000, wifi: { mbits: 20, weak } });
-  const [first, second, third] = room.receivers;
+test('a packet crosses the air once per laptop on its way', { skip }, async () => {
+  await using room = new Room({ receivers: 2, mbits: 1_000, wifi: { mbits: 20 } });
+  const [first, second] = room.receivers;
 
   const fromWire = await transfer(room, room.sender, first);
   assertCopies(fromWire.airCopies, 1);
@@ -55,9 +49,6 @@ test('a packet crosses the air once per laptop on its way, and a weak laptop nee
   const betweenLaptops = await transfer(room, first, second);
   assertCopies(betweenLaptops.airCopies, 2);
   assertSlowerThan(betweenLaptops, 20 / 2);
-
-  assertCopies((await transfer(room, room.sender, third)).airCopies, 3);
-  assertCopies((await transfer(room, third, room.sender)).airCopies, 3);
 });
 
 test('only the programs of laptops see a wireless card', { skip }, async () => {
@@ -69,31 +60,6 @@ test('only the programs of laptops see a wireless card', { skip }, async () => {
     seesWireless.push(stdout.includes('DEVTYPE=wlan'));
   }
   assert.deepEqual(seesWireless, [true, false, true]);
-});
-
-test('isolated laptops reach a wired machine, but not each other', { skip }, async () => {
-  await using room = new Room({ receivers: 2, mbits: 100, wifi: { mbits: 20, isolatesClients: true } });
-  const [first, second] = room.receivers;
-  await transfer(room, room.sender, first);
-  await assert.rejects(transfer(room, first, second), /EHOSTUNREACH/);
-});
-
-test('only traffic between the two switches crosses the cable', { skip }, async () => {
-  const secondSwitch = { mbits: 10, machines: ['pc-1', 'pc-2'] };
-  await using room = new Room({ receivers: 2, mbits: 1_000, secondSwitch });
-  const [first, second] = room.receivers;
-
-  const across = await transfer(room, room.sender, first);
-  assertCopies(across.cableCopies, 1);
-  assertSlowerThan(across, 10);
-
-  const { cableCopies } = await transfer(room, first, second);
-  assert.ok(cableCopies < 0.05, `${cableCopies} copies crossed the cable`);
-});
-
-test("the sender's link can be slower than the others", { skip }, async () => {
-  await using room = new Room({ receivers: 1, mbits: 1_000, senderMbits: 5 });
-  assertSlowerThan(await transfer(room, room.sender, room.receivers[0]), 5);
 });
 
 test('a room refuses a laptop that does not exist', () => {

@@ -94,11 +94,6 @@ export class Room implements AsyncDisposable {
     return this.#network.accessPoint?.carriedBytes() ?? Number.NaN;
   }
 
-  /** The same for the cable to the second switch, in both directions together. NaN in a room without one. */
-  cableBytes(): number {
-    return this.#network.secondSwitch?.carriedBytes() ?? Number.NaN;
-  }
-
   [Symbol.asyncDispose](): Promise<void> {
     return this.#owned.disposeAsync();
   }

@@ -1,4 +1,4 @@
-// bench/manifests.ts has the times. These tests count the steps, between which the event loop gets its turns.
+// These tests count the steps, between which the event loop gets its turns.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -33,6 +33,12 @@ const PHRASES: readonly (readonly [phrase: RegExp, advice: string, onlyIn?: RegE
   // Some error messages have the hyphen, and programs may match them.
   [/\binfo-hash(?![\w-]*\.ts)/i, 'write "info hash"', /\.md$/],
   [/\b(?:a|each|this|that) content\b/i, 'write "file or folder", "download" or "item"', /^docs\/using\b/i],
+  // Only the line on which a message begins is checked.
+  [
+    /(?<=(?:Error\(|\.(?:info|warn|error)\(|\b(?:help|description|summary): ).*)\b(?:a|the|no|each|other|of) members?\b(?!-)/i,
+    'write "instance" in messages',
+    /^(?:web\/)?src\/(?!.*(?:\.test\.|\/testdata\/|\/testing\/)).*\.tsx?$/,
+  ],
 ];
 
 const files = execFileSync('git', ['ls-files', '*.ts', '*.tsx', '*.md', '*.mjs', '*.c', '*.h', '*.css'], {

@@ -50,9 +50,9 @@ export type CallerReply = z.infer<typeof CallerSchema>;
 const AccessConflictSchema = z.object({
   rule: z.string().meta({
     description:
-      'reading: --viewer or the viewer token differs. admin: the admin token differs. release: these members support only feature level 5, and share no rules',
+      'reading: --viewer or the viewer token differs. admin: the admin token differs. release: these instances support only feature level 5, and share no rules',
   }),
-  groups: z.array(z.array(z.string())).meta({ description: 'IDs of members. Those in one group have the same rule' }),
+  groups: z.array(z.array(z.string())).meta({ description: 'IDs of instances. Those in one group have the same rule' }),
 });
 export type AccessConflict = z.infer<typeof AccessConflictSchema>;
 
@@ -67,7 +67,7 @@ export const MemberSchema = z
     address: z.string(),
     clientPort: hostPort,
     memberPort: hostPort.meta({
-      description: 'TCP port for the other members; 0 if it is unknown, or a broker connects them',
+      description: 'TCP port for the other instances; 0 if it is unknown, or a broker connects them',
     }),
     launch: LaunchSchema.nullable().meta({ description: 'How it was last started. Null if that is unknown' }),
     role: RoleSchema.meta({
@@ -88,7 +88,7 @@ export const MemberSchema = z
     // Newer instances may send other kinds of problems.
     problems: z.array(z.string()).meta({
       description:
-        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full, disk-slow, main-thread-hangs, no-room-to-copy, cannot-copy, replaced',
+        'Problems of an instance that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full, disk-slow, main-thread-hangs, no-room-to-copy, cannot-copy, replaced',
     }),
     supportedLevel: count
       .nullable()
@@ -145,12 +145,12 @@ export const ClusterSchema = z
   .object({
     cluster: z.string(),
     term: count.meta({ description: 'Election term; every election raises it' }),
-    master: z.string().nullable().meta({ description: 'Member id of the master; null if there is none' }),
+    master: z.string().nullable().meta({ description: 'ID of the master; null if there is none' }),
     masterSince: z.number().nullable().meta({
       description:
         'When the term of this master began, Unix time in milliseconds; null if there is none, or it supports only feature level 5',
     }),
-    self: z.string().meta({ description: 'Member id of the instance that answered' }),
+    self: z.string().meta({ description: 'ID of the instance that answered' }),
     commitIndex: count.meta({ description: 'Index of the last log entry known to be stored by a majority' }),
     earlierCluster: z.string().nullable().meta({
       description:
@@ -167,11 +167,13 @@ export const ClusterSchema = z
         }),
       })
       .nullable()
-      .meta({ description: 'A member of another cluster with the same name, older or newer; null if there is none' }),
+      .meta({
+        description: 'An instance of another cluster with the same name, older or newer; null if there is none',
+      }),
     joinCommand: z.string().meta({ description: 'Command that starts another instance and joins it to the cluster' }),
     announceUrls: z.array(z.string()).meta({
       description:
-        'URLs of all members, for a torrent that survives the loss of any of them. In a private tracker, PASSKEY stands for a passkey',
+        'URLs of all instances, for a torrent that survives the loss of any of them. In a private tracker, PASSKEY stands for a passkey',
     }),
     catalogue: z
       .object({
@@ -182,7 +184,7 @@ export const ClusterSchema = z
       .optional()
       .meta({ description: 'Missing if the instance supports only feature level 5' }),
     featureLevel: count.meta({
-      description: 'Formats that the members may use: the highest level that all of them support',
+      description: 'Formats that the instances may use: the highest level that all of them support',
     }),
     quorum: count.meta({
       description: 'Number of voters that must be alive so that there can be a master',
@@ -199,7 +201,8 @@ export const ClusterSchema = z
         'Number of instances that must still start before they form a cluster with this one; 0 if there is a cluster',
     }),
     accessConflicts: z.array(AccessConflictSchema).optional().meta({
-      description: "Where the members' rules of access differ. Missing if the instance supports only feature level 5",
+      description:
+        "Where the instances' rules of access differ. Missing if this instance supports only feature level 5",
     }),
     https: HttpsSchema.optional().meta({
       description: 'HTTPS at the instance that answered; missing if it has no certificate',
@@ -209,7 +212,7 @@ export const ClusterSchema = z
   .meta({ id: 'Cluster' });
 export type Cluster = z.infer<typeof ClusterSchema>;
 
-export const MemberParamsSchema = z.object({ id: z.uuid({ error: 'must be the id of a member' }) });
+export const MemberParamsSchema = z.object({ id: z.uuid({ error: 'must be the ID of an instance' }) });
 
 // ---- Settings ----
 
@@ -225,7 +228,7 @@ export const SettingsSchema = z
     hosts: z.array(z.string()).meta({ description: 'Addresses on which clients are served, by UDP and HTTP' }),
     clientPort: hostPort,
     memberPort: hostPort.meta({
-      description: 'TCP port for the other members; 0 if they communicate through a broker',
+      description: 'TCP port for the other instances; 0 if they communicate through a broker',
     }),
     group: z
       .string()
@@ -234,12 +237,12 @@ export const SettingsSchema = z
     memberGroup: z
       .string()
       .nullable()
-      .meta({ description: 'Multicast group in which members find each other, ADDRESS:PORT' }),
+      .meta({ description: 'Multicast group in which instances find each other, ADDRESS:PORT' }),
     engine: z.enum(['raft', 'etcd']),
     transport: z.enum(['lan', 'jms']),
     key: z
       .boolean()
-      .meta({ description: 'Whether the cluster has a key. Without one, all members are on this machine' }),
+      .meta({ description: 'Whether the cluster has a key. Without one, all instances are on this machine' }),
     expect: z.int().positive().meta({ description: 'Number of instances that form a new cluster together' }),
     intervalSeconds: z.number().positive().meta({ description: 'How often peers are asked to announce' }),
     replaceAfterSeconds: z.number().positive().meta({

@@ -97,7 +97,7 @@ export const TimelineEventSchema = z
     member: z
       .object({ id: z.string(), name: z.string() })
       .nullable()
-      .meta({ description: 'The member concerned; null if it concerns the whole cluster' }),
+      .meta({ description: 'The instance concerned; null if it concerns the whole cluster' }),
     term: z.int().nonnegative(),
     cause: z.string().optional().meta({ description: 'Why it happened, such as closed, silent or handover' }),
     ms: z.number().nonnegative().optional().meta({

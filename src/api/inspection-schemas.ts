@@ -16,7 +16,7 @@ export type MemberActivity = z.infer<typeof MemberActivitySchema>;
 export const ClusterActivitySchema = z
   .object({
     members: z.array(MemberActivitySchema).meta({
-      description: 'A member is missing if it is dead, or did not answer promptly',
+      description: 'An instance is missing if it is dead, or did not answer promptly',
     }),
   })
   .meta({ id: 'ClusterActivity' });
@@ -26,12 +26,12 @@ const MemberAgreementSchema = z.object({
   id: z.string(),
   index: count.meta({ description: 'The log entry after which the state hashes were compared' }),
   data: z.enum(['same', 'different', 'unknown']).meta({
-    description: 'It is unknown while the member loads its data, or if one of the two instances is far behind',
+    description: 'It is unknown while the instance loads its data, or if one of the two is far behind',
   }),
 });
 
 export const AgreementSchema = z
-  .object({ members: z.array(MemberAgreementSchema).meta({ description: 'The other living members' }) })
+  .object({ members: z.array(MemberAgreementSchema).meta({ description: 'The other living instances' }) })
   .meta({ id: 'Agreement' });
 export type Agreement = z.infer<typeof AgreementSchema>;
 

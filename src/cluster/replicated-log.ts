@@ -264,7 +264,7 @@ export class RemovalError extends CodedError<RemovalCode> {
 }
 
 const REMOVAL_REASONS: Readonly<Record<RemovalCode, string>> = {
-  NO_MEMBER: 'is not a member of the cluster',
+  NO_MEMBER: 'is not an instance of this cluster',
   MEMBER_ALIVE: 'is alive and would join again immediately: stop it first',
   MEMBER_NEEDED:
     'is needed for a safe majority, and no other instance has caught up to take its place: start another instance first',

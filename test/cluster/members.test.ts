@@ -119,7 +119,7 @@ test('an instance is not ready if it changes its key while a slave has missed th
   await c.instance.stop();
   members.c = withKeys(next, old);
   const early = await stage.add('c');
-  await waitFor('c to be refused by b', () => /refused from the members' network/.test(b.stderr));
+  await waitFor('c to be refused by b', () => /refused from the cluster's network/.test(b.stderr));
   await waitFor('c to follow the master', async () => (await early.api.readiness()) !== 'NO_MASTER');
   await early.api.settled();
   assert.equal(await early.api.readiness(), 'CATCHING_UP');

@@ -22,7 +22,7 @@ import { type Stage, scenesUnderLoad } from './stage.ts';
 
 const HOST = '127.0.0.1';
 const REFUSED = 'member_messages_refused_total';
-const REFUSALS = /refused from the members' network/;
+const REFUSALS = /refused from the cluster's network/;
 const OTHER_CLUSTER = /another cluster with this name runs at 127\.0\.0\.1 \([0-9a-f-]+\): they never merge/;
 /** Long enough for several keepalives of every member. */
 const A_WHILE_MS = 1_000;

@@ -15,7 +15,7 @@ const BAD_PATH = { loss: 0.1, duplicates: 0.1, delayMs: 0.2, jitterMs: 5 };
 const PAUSE_MS = 20;
 /** A member cannot tell a duplicated datagram from a replayed one, and lost frames can make a handshake take too long. */
 const REFUSALS =
-  /refused from the members' network: (?:\d+ (?:replayed datagrams|connections [\w ]+ failed handshake)(?:, )?)+(?:"|$)/;
+  /refused from the cluster's network: (?:\d+ (?:replayed datagrams|connections [\w ]+ failed handshake)(?:, )?)+(?:"|$)/;
 
 test('three members on a bad network', { skip: missingForLan() }, (t) =>
   scenesOnLan(

@@ -30,7 +30,7 @@ export function trackerRegistry(tracker: Tracker, https: HttpsHealth | undefined
   }
   new Counter({
     name: 'swarmkeeper_member_messages_refused_total',
-    help: 'member messages refused because they were replayed, malformed or sent without the key',
+    help: 'messages between instances refused because they were replayed, malformed or sent without the key',
     registers: [registry],
     collect() {
       this.reset();
@@ -77,7 +77,7 @@ function registerCluster(registry: Registry, tracker: Tracker): void {
   const gauges: readonly { name: string; help: string; value: (status: ClusterStatus) => number }[] = [
     { name: 'term', help: 'election term; every election raises it', value: ({ term }) => safeNumber(term) },
     { name: 'has_master', help: '1 while a master is known', value: ({ master }) => Number(master !== undefined) },
-    { name: 'members', help: 'members of the cluster', value: ({ members }) => members.length },
+    { name: 'members', help: 'instances of the cluster', value: ({ members }) => members.length },
     {
       name: 'instances_awaited',
       help: 'instances that must still start before they form a cluster with this one',
@@ -90,7 +90,7 @@ function registerCluster(registry: Registry, tracker: Tracker): void {
     },
     {
       name: 'members_alive',
-      help: 'members that are alive, including this one',
+      help: 'instances that are alive, including this one',
       value: ({ members }) => members.filter(({ alive }) => alive).length,
     },
   ];
@@ -116,7 +116,7 @@ function registerCluster(registry: Registry, tracker: Tracker): void {
   });
   new Gauge({
     name: 'swarmkeeper_member_problem',
-    help: '1 while the member is alive and has this problem',
+    help: '1 while the instance is alive and has this problem',
     labelNames: ['id', 'name', 'problem'],
     registers: [registry],
     collect() {
@@ -131,10 +131,10 @@ function registerCluster(registry: Registry, tracker: Tracker): void {
     help: string;
     value: (member: MemberStatus, status: ClusterStatus) => number;
   }[] = [
-    { name: 'member_alive', help: '1 while the member is alive', value: ({ alive }) => Number(alive) },
+    { name: 'member_alive', help: '1 while the instance is alive', value: ({ alive }) => Number(alive) },
     {
       name: 'member_lag_entries',
-      help: 'log entries that the member is behind the master',
+      help: 'log entries that the instance is behind the master',
       value: ({ lag }) => safeNumber(lag),
     },
     {
@@ -180,7 +180,7 @@ function registerEvents(registry: Registry, tracker: Tracker): void {
   for (const cause of ['elected', 'handover']) histogram.zero({ cause });
   const diverged = new Counter({
     name: 'swarmkeeper_member_diverged_total',
-    help: 'how often a member had different data than the master at the same log entry, which must never happen',
+    help: 'how often an instance had different data than the master at the same log entry, which must never happen',
     registers: [registry],
   });
   const exclusions = new Counter({
@@ -225,7 +225,7 @@ const GAUGES: readonly { name: string; help: string; value: (metrics: TrackerMet
   { name: 'websocket_peers', help: 'peers of the WebSockets at this instance', value: (m) => m.websocketPeers },
   { name: 'cluster_time_seconds', help: 'time since the cluster was formed', value: (m) => m.clusterTimeMs / 1_000 },
   { name: 'commit_index', help: 'last log entry known to be committed', value: (m) => safeNumber(m.commitIndex) },
-  { name: 'log_entries', help: 'log entries kept for members that were offline', value: (m) => m.logEntries },
+  { name: 'log_entries', help: 'log entries kept for instances that were offline', value: (m) => m.logEntries },
   {
     name: 'tables_lag_entries',
     help: 'log entries not yet written to the SQLite tables',

@@ -11,10 +11,10 @@ export function clusterRoutes(tracker: Tracker, events: InstanceEvents): Fastify
       schema: {
         operationId: 'removeMember',
         tags: ['cluster'],
-        summary: 'Remove a dead or stopped member from the cluster; works at any instance',
+        summary: 'Remove a dead or stopped instance from the cluster; works at any instance',
         params: MemberParamsSchema,
         response: {
-          200: ClusterSchema.meta({ description: 'The member was removed. The cluster as this instance sees it now' }),
+          200: ClusterSchema.meta({ description: 'It was removed. The cluster as this instance sees it now' }),
           400: ErrorSchema,
           404: ErrorSchema,
           409: ErrorSchema,

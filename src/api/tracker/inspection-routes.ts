@@ -41,7 +41,7 @@ export function inspectionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
       schema: {
         operationId: 'getActivity',
         tags: ['cluster'],
-        summary: 'Ask each member for its multicast requests and replies, and for its last prepare, ready and commit',
+        summary: 'Ask each instance for its multicast requests and replies, and for its last prepare, ready and commit',
         response: { 200: ClusterActivitySchema, 503: ErrorSchema },
       },
       handler: async () => ({ members: await tracker.activity() }),
@@ -53,7 +53,7 @@ export function inspectionRoutes(tracker: Tracker): FastifyPluginAsyncZod {
       schema: {
         operationId: 'getAgreement',
         tags: ['cluster'],
-        summary: 'Compare the data of each other member with that of this instance, at the same log entry',
+        summary: 'Compare the data of each other instance with that of this one, at the same log entry',
         response: { 200: AgreementSchema, 503: ErrorSchema },
       },
       handler: async () => {

@@ -34,7 +34,7 @@ export function membersCommand() {
         else printMembers(cluster, tracker);
         return;
       }
-      if (!name) return command.error('error: name the member to remove; `swarmkeeper members` lists them');
+      if (!name) return command.error('error: name the instance to remove; `swarmkeeper members` lists them');
       const access = await AdminAccess.open(options);
       const member = await removeMember(access, name);
       if (json) printJson({ event: 'member-removed', id: member.id, name: member.name });

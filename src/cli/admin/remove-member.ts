@@ -24,7 +24,7 @@ export async function removeMember(access: AdminAccess, name: string): Promise<M
   const member = findMember(cluster, name);
   const lost = warningsOf(cluster, formatTracker(tracker)).find(({ kind }) => kind === 'no-quorum');
   if (lost !== undefined) {
-    throw new CommandError('NO_MAJORITY', `no member can be removed without a master: ${plainText(lost.advice)}`);
+    throw new CommandError('NO_MAJORITY', `no instance can be removed without a master: ${plainText(lost.advice)}`);
   }
   const path = `/api/v1/cluster/members/${encodeURIComponent(member.id)}`;
   const remove = (adminToken: string | undefined) =>
@@ -54,10 +54,10 @@ export function findMember({ members }: Pick<Cluster, 'members'>, name: string):
   if (found.length === 1) return found[0];
   if (found.length > 1) {
     const ids = found.map(({ id }) => id).join(', ');
-    throw new CommandError('AMBIGUOUS', `${found.length} members are called ${name}; give one of their IDs: ${ids}`);
+    throw new CommandError('AMBIGUOUS', `${found.length} instances are called ${name}; give one of their IDs: ${ids}`);
   }
   const all = members.map(nameOf).join(', ');
   const hasUnnamed = members.some((each) => each.name === '');
-  const hint = hasUnnamed ? '. Give the ID of a member whose name this instance does not know' : '';
-  throw new CommandError('NO_MEMBER', `no member is called ${name}; the members are ${all}${hint}`);
+  const hint = hasUnnamed ? '. Give the ID of an instance whose name is unknown' : '';
+  throw new CommandError('NO_MEMBER', `no instance is called ${name}; the instances are ${all}${hint}`);
 }

@@ -258,7 +258,8 @@ export class MemberWatch {
     // A peer that stopped is reported as dead next, and one that was replaced is connected.
     if (reason === 'closed' || reason === 'reset') events.suspected(incarnation, 'closed', now());
     else if (reason === 'silent' || reason === 'unreachable') events.suspected(incarnation, 'cut', now());
-    if (reason === 'protocol') this.#options.logger.warn('a member violated the protocol; its connection was closed');
+    if (reason === 'protocol')
+      this.#options.logger.warn('an instance violated the protocol; its connection was closed');
   }
 
   #receive(from: Peer, kind: number, body: Uint8Array): void {

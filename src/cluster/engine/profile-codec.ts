@@ -35,7 +35,7 @@ export function decodeProfiles(text: string): MemberProfile[] | undefined {
   const { version, profiles } = parse(text);
   if (typeof version === 'number' && version > VERSION) return undefined;
   if (!Array.isArray(profiles) || profiles.length > MAX_PROFILES || !profiles.every(isProfile)) {
-    throw new MalformedError('invalid profiles of members');
+    throw new MalformedError('invalid profiles of instances');
   }
   return profiles.map(({ id, boot, name, address, clientPort, memberPort, launch, rules }) => {
     return { id, boot, name, address, clientPort, memberPort, launch, rules };
@@ -49,7 +49,7 @@ function parse(text: string): Record<string, unknown> {
   try {
     return JSON.parse(text) ?? {};
   } catch (cause) {
-    throw new MalformedError('the profiles of members are not JSON', { cause });
+    throw new MalformedError('the profiles of instances are not JSON', { cause });
   }
 }
 

@@ -54,7 +54,7 @@ export class ProfileFile {
     try {
       await replaceFile(this.#path, text);
     } catch (error) {
-      this.#logger.info(`cannot store the names of the members in ${this.#path}: ${fileProblem(error as Error)}`);
+      this.#logger.info(`cannot store the names of the instances in ${this.#path}: ${fileProblem(error as Error)}`);
     }
   }
 }

@@ -35,7 +35,7 @@ export async function startRaftLog(options: RaftLogOptions): Promise<RunningLog>
   }
   if (!(replaceAfterMs >= LEAST_REPLACE_AFTER_MS)) {
     throw new RangeError(
-      `replacing a member after ${replaceAfterMs} ms of silence is too early: wait at least ${LEAST_REPLACE_AFTER_MS} ms`,
+      `replacing an instance after ${replaceAfterMs} ms of silence is too early: wait at least ${LEAST_REPLACE_AFTER_MS} ms`,
     );
   }
   if (!(electionTimeoutMs >= DEFAULT_ELECTION_TIMEOUT_MS && electionTimeoutMs <= LONGEST_ELECTION_TIMEOUT_MS)) {

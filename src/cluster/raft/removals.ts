@@ -48,7 +48,8 @@ export class Removals {
       if (core.role === 'master' && !isMember(membership, waiting.member) && core.commitIndex >= index) {
         this.#end(waiting, undefined);
       } else if (core.role !== 'master' || now > waiting.until) {
-        const why = core.role === 'master' ? 'the members have not agreed yet' : 'mastership ended before it was done';
+        const why =
+          core.role === 'master' ? 'the instances have not agreed yet' : 'mastership ended before it was done';
         this.#end(waiting, { code: 'UNCERTAIN', why });
       }
     }

@@ -90,7 +90,7 @@ export class SnapshotTransfers {
   #warn(reason: string): void {
     if (performance.now() < this.#warnAt) return;
     this.#warnAt = performance.now() + REPEAT_MS;
-    this.#options.logger.warn(`cannot make a snapshot for a member that needs one: ${reason}`);
+    this.#options.logger.warn(`cannot make a snapshot for an instance that needs one: ${reason}`);
   }
 
   #sent(to: MemberId): void {

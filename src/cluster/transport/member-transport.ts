@@ -216,7 +216,7 @@ export const REFUSALS: readonly { readonly counter: keyof TransportCounters; rea
   { counter: 'datagramsReplayed', what: 'replayed datagrams' },
   { counter: 'handshakesFailed', what: 'connections without the key or with a failed handshake' },
   { counter: 'handshakesCrowdedOut', what: 'connections because too many had not proven the key yet' },
-  { counter: 'connectionsBroken', what: 'connections of members that violated the protocol' },
+  { counter: 'connectionsBroken', what: 'connections of instances that violated the protocol' },
   { counter: 'messagesRefused', what: 'messages that this version does not understand' },
   { counter: 'peersTurnedAway', what: 'instances because too many are already known' },
 ];

@@ -36,7 +36,7 @@ export class RefusalLog {
       return;
     }
     if (news.reduce((sum, { count }) => sum + count, 0) < WORTH_A_WARNING) return;
-    this.#warn(`refused from the members' network: ${refused.join(', ')}`);
+    this.#warn(`refused from the cluster's network: ${refused.join(', ')}`);
     this.#reported = { ...this.#counters };
     this.#reportAt = now + this.#pause.next();
   }

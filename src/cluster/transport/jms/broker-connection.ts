@@ -279,7 +279,7 @@ export class Publisher {
 
 const NAME_VHOST = 'If its default virtual host is not /, add it to the URL: amqp://HOST:PORT/VHOST';
 const NO_TOPICS =
-  'treats our topics as queues, so each keepalive would reach only one member: let it treat the addresses swarmkeeper.# as topics, or use another broker';
+  'treats our topics as queues, so each keepalive would reach only one instance: let it treat the addresses swarmkeeper.# as topics, or use another broker';
 
 // rhea would decode whatever strangers publish on our topics. A few bytes can make that take forever, or end the
 // connection.

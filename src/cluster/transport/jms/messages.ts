@@ -108,6 +108,7 @@ export function decodeGoodbye(body: Uint8Array): GoodbyeReason | undefined {
 function begin(content: Uint8Array): WireReader {
   const reader = new WireReader(content);
   const version = reader.u8();
-  if (version !== VERSION) throw new MalformedError(`member protocol has version ${version}, expected ${VERSION}`);
+  if (version !== VERSION)
+    throw new MalformedError(`the protocol between instances has version ${version}, expected ${VERSION}`);
   return reader;
 }

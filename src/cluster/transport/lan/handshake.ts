@@ -154,7 +154,8 @@ function begin(card: Card): WireWriter {
 function decode<T extends { readonly card: Card }>(body: Uint8Array, read: (reader: WireReader) => T): T {
   const reader = new WireReader(body);
   const version = reader.u8();
-  if (version !== VERSION) throw new MalformedError(`member protocol has version ${version}, expected ${VERSION}`);
+  if (version !== VERSION)
+    throw new MalformedError(`the protocol between instances has version ${version}, expected ${VERSION}`);
   const fields = read(reader);
   reader.end();
   // The system refuses to send datagrams there.

@@ -68,7 +68,7 @@ export class MemberStreams {
       ]);
     } catch (cause) {
       const code = (cause as NodeJS.ErrnoException).code ?? 'UNKNOWN';
-      throw new TransportError(code, `cannot listen for members on ${host} port ${port}: ${code}`, { cause });
+      throw new TransportError(code, `cannot listen for other instances on ${host} port ${port}: ${code}`, { cause });
     }
     this.#host = host;
     failed.catch(() => {});

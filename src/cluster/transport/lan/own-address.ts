@@ -29,7 +29,7 @@ export class OwnAddress {
     if (isIP(host) === 0 || (isWildcard(host) && advertise === undefined)) {
       throw new TransportError(
         'EINVAL',
-        `members cannot reach ${host}: give the address of one network interface, or the address to tell the others (--advertise)`,
+        `other instances cannot reach ${host}: give the address of one network interface, or the address to tell the others (--advertise)`,
       );
     }
     const given = advertise?.host ?? host;

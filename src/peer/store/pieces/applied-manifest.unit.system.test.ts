@@ -200,10 +200,15 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
     rmSync(copy.path('sub/lost'));
     chmodSync(copy.path('sub/damaged'), 0o444);
     chmodSync(copy.path('sub'), 0o555);
-    // The threads have loaded their code by now, which another user may not be allowed to read.
     const isRoot = process.geteuid!() === 0;
-    if (isRoot) execFileSync('chown', ['-R', String(NOBODY), copy.folder]);
-    if (isRoot) process.seteuid!(NOBODY);
+    if (isRoot) {
+      // This loads the modules that overwrite and remove files, which an ordinary user may not be able to reach.
+      const other = await completeCopy(t);
+      await other.begin({}, true);
+      await other.storage.remove(other.sha1, true);
+      execFileSync('chown', ['-R', String(NOBODY), copy.folder]);
+      process.seteuid!(NOBODY);
+    }
     try {
       await copy.begin({}, true);
       await copy.complete();

@@ -87,6 +87,15 @@ describe('A magnet link', () => {
     assert.deepEqual(magnet, { infoHash: magnet.infoHash, name: 'ab', trackers: [], peers: [], invalidRanges: 3 });
   });
 
+  it('counts the parts of a selection with broken percent-encoding as invalid', () => {
+    const selection = (so: string) => {
+      const { selectOnly, invalidRanges } = parseMagnet(`${LINK}&so=${so}`);
+      return { selectOnly, invalidRanges };
+    };
+    assert.deepEqual(selection('1%'), { selectOnly: undefined, invalidRanges: 1 });
+    assert.deepEqual(selection('%ff%2c2-3,%zz'), { selectOnly: [[2, 3]], invalidRanges: 2 });
+  });
+
   it('keeps every selected file', () => {
     const indexes = Array.from({ length: 12_000 }, (_, index) => index);
     assert.equal(parseMagnet(`${LINK}&so=${indexes}`).selectOnly?.length, indexes.length);

@@ -131,6 +131,7 @@ const BASE32_DIGITS = (INFO_HASH_BYTES * 8) / 5;
 
 /**
  * Returns all values by key, in order. `tr.1` counts as `tr`. Skips values that are not valid percent-encoded UTF-8.
+ * Such a value of `so` is kept, so that its broken parts count as invalid. Otherwise all files would be selected without a warning.
  */
 function readFields(query: string): Map<string, string[]> {
   const fields = new Map<string, string[]>();
@@ -141,7 +142,8 @@ function readFields(query: string): Map<string, string[]> {
       .slice(0, equals)
       .toLowerCase()
       .replace(/\.\d+$/, '');
-    const value = decode(field.slice(equals + 1));
+    const text = field.slice(equals + 1);
+    const value = decode(text) ?? (key === 'so' ? text.replaceAll(/%2C/gi, ',') : undefined);
     if (value === undefined) continue;
     const values = fields.get(key);
     if (values) values.push(value);

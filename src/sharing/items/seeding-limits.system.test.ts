@@ -161,8 +161,8 @@ test('so= that selects no file is an error', async (t) => {
 
 test('invalid parts of so= are reported', async (t) => {
   const { peer, sha1 } = await seeder(t);
-  const { warnings } = await peer.get(`magnet:?xt=urn:btih:${sha1}&so=0,abc,7-2,`);
-  assert.match(warnings.join(), /so= .* ignoring 2 of its parts/);
+  const { warnings } = await peer.get(`magnet:?xt=urn:btih:${sha1}&so=0,abc,7-2,&so=1%`);
+  assert.match(warnings.join(), /so= .* ignoring 3 of its parts/);
 });
 
 test('limits that make no sense are refused', async (t) => {

@@ -202,9 +202,11 @@ describe('The manifest of a download', { skip: process.platform === 'win32' }, (
     chmodSync(copy.path('sub'), 0o555);
     const isRoot = process.geteuid!() === 0;
     if (isRoot) {
-      // This loads the modules that overwrite and remove files, which an ordinary user may not be able to reach.
+      // This loads the modules that hash, overwrite and remove files, which an ordinary user may not be able to reach.
       const other = await completeCopy(t);
+      writeFileSync(other.path('photo'), 'new');
       await other.begin({}, true);
+      await other.complete();
       await other.storage.remove(other.sha1, true);
       execFileSync('chown', ['-R', String(NOBODY), copy.folder]);
       process.seteuid!(NOBODY);

@@ -26,6 +26,7 @@ const PACKAGES = {
   keepalived: 'keepalived',
   keytool: 'openjdk-17-jre-headless',
   microsocks: 'microsocks',
+  mktorrent: 'mktorrent',
   nft: 'nftables',
   ss: 'iproute2',
   nginx: 'nginx-light',

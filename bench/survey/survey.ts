@@ -1,5 +1,6 @@
 /** Chooses the jobs to run, gives each group a fresh site, and collects the rows. */
 import type { Report } from '../runner/report.ts';
+import { format } from '../table.ts';
 import type { Inputs, Size } from './inputs.ts';
 import type { Group, Job } from './job.ts';
 import { type Effort, measureJob } from './measure.ts';
@@ -44,6 +45,10 @@ export class Survey {
     for (const job of jobs) {
       await this.#report.attempt(`${labelOf(job)}, ${size}`, async () => {
         const measured = await measureJob(site, job, this.#settings);
+        // An interrupted run then leaves its figures.
+        for (const { wallMs, rival, rivalMs } of measured) {
+          console.error(`  ${format(wallMs, 0)} ms; ${rival} ${format(rivalMs, 0)} ms`);
+        }
         const earlier = this.#rows.get(job) ?? [];
         this.#rows.set(
           job,

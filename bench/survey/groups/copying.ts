@@ -6,6 +6,7 @@ import { LISTENING, startNginx } from '../servers.ts';
 
 const INPUTS = { FILE: 'film.mkv', FOLDER: 'tree' } as const;
 const OPEN_PEER = 'await using peer = await library.openPeer({ key: env.KEY });';
+const FIRST_COPIES = 'cp -r "$IN/tree" work; swarmkeeper send work --to lab --update; rsync -a work "$LAB::copies"';
 
 function rsync(args: string): Rival {
   return { name: 'rsync', run: `rsync -a ${args}` };
@@ -60,8 +61,7 @@ const JOBS: readonly Job[] = [
   ...Object.entries(INPUTS).flatMap(jobsFor),
   {
     name: 'send --update, one file changed',
-    before:
-      'test -d work || { cp -r "$IN/tree" work; swarmkeeper send work --to lab --update; rsync -a work "$LAB::copies"; }; echo "$n" >> work/notes.txt',
+    before: `test -d work || { ${FIRST_COPIES}; }; echo "$n" >> work/notes.txt`,
     run: 'swarmkeeper send work --to lab --update',
     check: 'same work "$(find ../lab/Downloads -maxdepth 2 -name work)"',
     rival: { ...rsync('work "$LAB::copies"'), check: 'same work/notes.txt ../lab/copies/work/notes.txt' },

@@ -7,6 +7,7 @@ import type { Site, Timing } from '../site.ts';
 const CONTENTS = '/api/v1/contents';
 const START = 'swarmkeeper peer --background';
 const SHARE_NEW = `echo "$n" > "new-$n"; api POST /api/v1/shares --json "{\\"path\\":\\"$HOME/new-$n\\"}"`;
+const UPLOAD = '-H "Content-Type: application/octet-stream" -T "$IN/film.mkv"';
 const IS_SHARED = `soon has ${CONTENTS} "new-$n"`;
 const IS_PAUSED = `${CONTENTS}/$TREE '"state":"paused"'`;
 const PAUSE = `api POST "${CONTENTS}/$TREE/pause"`;
@@ -28,12 +29,11 @@ const ROUTES: readonly Job[] = [
   route('peer', 'GET /api/v1/disk?path=$IN/tree/camera', 'says .dat'),
   route('peer', 'POST /api/v1/previews', 'says notes.txt', '--json "{\\"share\\":\\"$IN/tree\\",\\"withTree\\":true}"'),
   { ...route('peer', 'POST /api/v1/shares', IS_SHARED), run: SHARE_NEW },
-  route(
-    'peer',
-    'POST /api/v1/uploads?name=new-$n',
-    IS_SHARED,
-    '-H "Content-Type: application/octet-stream" -T "$IN/film.mkv"',
-  ),
+  {
+    ...route('peer', 'POST /api/v1/uploads?name=new-$n', IS_SHARED, UPLOAD),
+    // The same bytes go the other way, because this nginx takes no uploads.
+    rival: { name: 'nginx', before: 'ln -sf "$IN/film.mkv" "$WWW"', run: 'curl -fsS "$NGINX/film.mkv"' },
+  },
 ];
 
 const PAGES: readonly Job[] = [

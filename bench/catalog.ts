@@ -13,6 +13,9 @@ type Summaries = Readonly<Record<string, string>>;
 const DEFAULT_NAME = 'tracker';
 
 const GROUPS: Readonly<Record<string, Summaries>> = {
+  Everything: {
+    survey: 'every command, route, page and library call, beside a rival',
+  },
   'One tracker': {
     tracker: 'announces per second, memory and restart, against opentracker',
     public: "a public tracker's load, against opentracker and aquatic",

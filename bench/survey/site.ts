@@ -1,7 +1,7 @@
 /** The machines on which one group of jobs runs. Each has its own host name and home folder. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { TestBrowser } from '../../test/browser/browser.ts';
@@ -41,6 +41,8 @@ export class Site implements AsyncDisposable {
     for (const name of [...Object.keys(ADDRESSES), 'bin', 'node_modules', 'www']) mkdirSync(this.path(name));
     symlinkSync(launcher, this.path('bin/swarmkeeper'));
     symlinkSync(join(realpathSync(launcher), '../..'), this.path('node_modules/swarmkeeper'));
+    // Inside a checkout, Node would otherwise import that as `swarmkeeper`.
+    writeFileSync(this.path('package.json'), '{}');
     this.variables = {
       PATH: [this.path('bin'), dirname(process.execPath), '/usr/bin:/bin:/usr/sbin:/sbin'].join(':'),
       NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? '',

@@ -27,6 +27,7 @@ export const torrents: Group = {
     download('get TORRENT of a folder', 'tree', '../torrents/tree/*'),
     {
       name: 'get --dry-run',
+      since: '0.9.0',
       run: 'swarmkeeper get ../torrents/tree/* --dry-run -o "$IN"',
       check: 'says tree',
       rival: { name: 'mktorrent', run: 'mktorrent -o "$n.torrent" "$IN/tree"' },

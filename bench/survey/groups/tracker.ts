@@ -22,7 +22,7 @@ const IN_FLIGHT = 100;
 const DENIED = '"/api/v1/admission?list=deny&sha1=$(new_hash)" "$(new_hash)"';
 const ALLOWED = DENIED.replace('deny', 'allow');
 const NEW_HASHES = '--json "{\\"sha1s\\":[\\"$(new_hash)\\"]}"';
-const EMPTY_DENY_LIST = 'api POST "/api/v1/admission/deny/import?action=remove" --data-binary "@strangers.txt"';
+const RESET_DENY_LIST = 'new_hash > one.txt; swarmkeeper admission import one.txt --list deny --replace';
 
 const COMMANDS: readonly Job[] = [
   {
@@ -58,6 +58,7 @@ const COMMANDS: readonly Job[] = [
   },
   {
     name: 'admission show',
+    since: '0.9.0',
     before: 'api PUT /api/v1/admission/mode --json \'{"mode":"allow"}\'',
     run: 'swarmkeeper admission show',
     check: 'says "$SWARM"; test "$(wc -l < "$OUT")" -gt "$HASHES"',
@@ -66,24 +67,33 @@ const COMMANDS: readonly Job[] = [
   {
     name: 'admission mode',
     run: 'swarmkeeper admission mode allow',
-    check: `has /api/v1/admission/summary '"mode":"allow"'`,
+    check: `has "/api/v1/admission?list=deny" '"mode":"allow"'`,
     rival: ETCD_PUT,
   },
-  { name: 'admission networks', run: 'swarmkeeper admission networks', check: 'says 127.0.0', rival: ETCD_GET },
+  {
+    name: 'admission networks',
+    since: '0.9.0',
+    run: 'swarmkeeper admission networks',
+    check: 'says 127.0.0',
+    rival: ETCD_GET,
+  },
   {
     name: 'admission block',
+    since: '0.9.0',
     run: 'swarmkeeper admission block "$(new_hash)"',
     check: `has ${DENIED}`,
     rival: ETCD_PUT,
   },
   {
     name: 'admission block NETWORK',
+    since: '0.9.0',
     run: 'swarmkeeper admission block "2001:db8:$n::/48"',
     check: 'has /api/v1/admission/summary "2001:db8:$n::"',
     rival: ETCD_PUT,
   },
   {
     name: 'admission unblock',
+    since: '0.9.0',
     before: `for list in allow deny; do api POST /api/v1/admission/$list ${NEW_HASHES}; done`,
     run: 'swarmkeeper admission unblock "$(new_hash)"',
     check: `lacks ${DENIED}`,
@@ -91,6 +101,7 @@ const COMMANDS: readonly Job[] = [
   },
   {
     name: 'admission remove',
+    since: '0.9.0',
     before: `api POST /api/v1/admission/allow ${NEW_HASHES}`,
     run: 'swarmkeeper admission remove "$(new_hash)"',
     check: `lacks ${ALLOWED}`,
@@ -98,7 +109,7 @@ const COMMANDS: readonly Job[] = [
   },
   {
     name: 'admission import',
-    before: EMPTY_DENY_LIST,
+    before: RESET_DENY_LIST,
     run: 'swarmkeeper admission import strangers.txt --list deny --json',
     check: 'says "\\"added\\":$HASHES"',
   },
@@ -132,7 +143,7 @@ const ROUTES: readonly Job[] = [
   route('instance', 'GET /api/v1/tables/PEER_INFO', 'says 127.0.0.1'),
   route('instance', 'GET /api/v1/tables/CONTENTS?sha1=$SWARM', 'says "$SWARM"'),
   route('instance', 'GET /api/v1/admission?list=allow', 'lists 100 ,'),
-  route('instance', 'GET /api/v1/admission/busiest-networks', 'says 127.0.0'),
+  { ...route('instance', 'GET /api/v1/admission/busiest-networks', 'says 127.0.0'), since: '0.9.0' },
   route('instance', 'POST /api/v1/admission/allow', `has ${ALLOWED}`, NEW_HASHES),
   route('instance', 'GET /api/v1/backup', 'test "$(wc -c < "$OUT")" -gt "$((HASHES * 20))"'),
 ];

@@ -1,4 +1,4 @@
-// Linux says which network cards are wireless. Like `nearby.ts`, this only tunes transfers.
+// Linux says which network cards are wireless. Like `nearby.ts`, this only tunes transfers and waits.
 
 import { readFileSync } from 'node:fs';
 import type { Clock } from '../runtime/clock.ts';

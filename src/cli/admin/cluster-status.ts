@@ -6,6 +6,7 @@ import type { KnownCluster } from '../../api/warnings/warning-types.ts';
 import { authority } from '../../net/address.ts';
 import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 import { printJson, printLine, watchedTerminal } from '../terminal/output.ts';
+import type { AdvertisedInstances } from '../tracker-client/advertised-instances.ts';
 import { announceLines } from '../tracker-client/announce-lines.ts';
 import { askApi, ownTokens } from '../tracker-client/api-client.ts';
 import { clusterLines, warningText } from '../tracker-client/cluster-lines.ts';
@@ -18,7 +19,8 @@ import { adviceLines, stallAdvice } from './stall-advice.ts';
 import { lastMasterChange, type MasterChange, whyLines } from './why-master.ts';
 
 interface ShowOptions {
-  readonly tracker?: TrackerAddress | undefined;
+  /** Undefined if the user has named the instance. */
+  readonly advertised?: AdvertisedInstances | undefined;
   readonly why?: boolean;
   readonly json?: boolean;
 }
@@ -30,13 +32,13 @@ interface ShowOptions {
  * @param more further fields of the JSON object
  */
 export async function printCluster(
-  { tracker: named, why, json }: ShowOptions,
+  { advertised, why, json }: ShowOptions,
   found: TrackerAddress,
   local: TrackerAddress | undefined,
   more: object = {},
 ): Promise<void> {
   const { tracker, cluster, isOwn } =
-    (local && (await strayInstance(local, found))) ?? (await describe(found, named !== undefined));
+    (local && (await strayInstance(local, advertised, found))) ?? (await describe(found, advertised));
   const warnings = warningsOf(cluster, formatTracker(tracker));
   const events = why ? await pastEvents(tracker) : [];
   const change = lastMasterChange(events);
@@ -71,17 +73,25 @@ interface Described {
   readonly isOwn: boolean;
 }
 
-async function describe(tracker: TrackerAddress, isNamed: boolean, found?: TrackerAddress): Promise<Described> {
+async function describe(
+  tracker: TrackerAddress,
+  advertised?: AdvertisedInstances,
+  found?: TrackerAddress,
+): Promise<Described> {
   const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
-  const isOwn = !isNamed && mayBeHere(tracker.host);
-  const related = isOwn ? await findRelatedCluster(cluster, tracker, found) : undefined;
+  const isOwn = advertised !== undefined && mayBeHere(tracker.host);
+  const related = isOwn ? await findRelatedCluster(cluster, tracker, advertised, found) : undefined;
   return { tracker, cluster: { ...cluster, otherCluster: related ?? cluster.otherCluster }, isOwn };
 }
 
 /** Describes this machine's instance if an old and a new cluster both run, or if the master that answers is of another one. */
-async function strayInstance(local: TrackerAddress, found: TrackerAddress): Promise<Described | undefined> {
+async function strayInstance(
+  local: TrackerAddress,
+  advertised: AdvertisedInstances | undefined,
+  found: TrackerAddress,
+): Promise<Described | undefined> {
   // The master's reply is still worth showing.
-  const own = await describe(local, false, found).catch(() => undefined);
+  const own = await describe(local, advertised, found).catch(() => undefined);
   const hasRelatedCluster = own?.cluster.otherCluster?.relation !== undefined;
   return hasRelatedCluster || (await areNamesakes(local, found)) ? own : undefined;
 }

@@ -7,6 +7,7 @@ import type { OptionsOf } from '../options/options-of.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
 import { describeAndClose, type PeerDescription, peerLines } from '../peer/running/peer-description.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
+import type { AdvertisedInstances } from '../tracker-client/advertised-instances.ts';
 import { clusterChoice, instanceBeside, trackerToAsk } from '../tracker-client/client-options.ts';
 import { readableInstance, readingCommand } from '../tracker-client/read-access.ts';
 
@@ -38,14 +39,17 @@ function declare() {
     );
 }
 
-type StatusOptions = OptionsOf<typeof declare>;
+type StatusOptions = OptionsOf<typeof declare> & { readonly advertised?: AdvertisedInstances };
 
 export function statusCommand() {
   return declare().action(async (options) => {
     if (options.peerOnly) return await showOnlyPeer(options);
     // A user who names a cluster asks only about that.
-    if (options.tracker || options.cluster) return await showCluster(options, await trackerToAsk(options));
-    await showBoth(options);
+    if (options.tracker) return await showCluster(options, options.tracker);
+    const { askForInstances } = await import('../tracker-client/advertised-instances.ts');
+    const search = { ...options, advertised: askForInstances(options.interface) };
+    if (options.cluster) return await showCluster(search, await trackerToAsk(options));
+    await showBoth(search);
   });
 }
 

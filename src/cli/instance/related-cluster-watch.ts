@@ -1,5 +1,6 @@
 import type { OtherCluster } from '../../api/warnings/warning-types.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
+import { askForInstances } from '../tracker-client/advertised-instances.ts';
 import { findRelatedCluster } from '../tracker-client/related-cluster.ts';
 import type { ClusterView } from './cluster-watch.ts';
 
@@ -31,7 +32,8 @@ export class RelatedClusterWatch {
 
   async #look(view: ClusterView): Promise<void> {
     this.#nextLookAtMs = performance.now() + LOOK_EVERY_MS;
-    this.#related = await findRelatedCluster(view, this.#instance);
+    const advertised = () => askForInstances([this.#instance.host])();
+    this.#related = await findRelatedCluster(view, this.#instance, advertised);
     this.#hasLooked = true;
   }
 }

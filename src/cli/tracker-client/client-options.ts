@@ -92,12 +92,14 @@ export async function trackerToAsk(
  * and its own user needs no option for that.
  */
 export async function trackerToChange(options: SearchOptions): Promise<TrackerAddress> {
+  if (options.tracker) return options.tracker;
+  const { askForInstances } = await import('./advertised-instances.ts');
+  const advertised = askForInstances(options.interface);
   const found = await trackerToAsk(options);
-  if (options.tracker) return found;
   const chosen = (await instanceBeside(found, options)) ?? found;
   const { mayBeHere } = await import('./local-instance.ts');
   const { warnIfReplaced } = await import('./related-cluster.ts');
-  if (mayBeHere(chosen.host)) await warnIfReplaced(chosen, found);
+  if (mayBeHere(chosen.host)) await warnIfReplaced(chosen, advertised, found);
   return chosen;
 }
 

@@ -8,7 +8,7 @@ import { isEarlier, isSuccessor } from '../../cluster/engine/cluster-uuid.ts';
 import { isLoopback } from '../../net/address.ts';
 import { FIXED_MEMBER_PORT, type TrackerAddress } from '../options/option-values.ts';
 import { printError } from '../terminal/output.ts';
-import { advertisedInstances } from './advertised-instances.ts';
+import type { AdvertisedInstances } from './advertised-instances.ts';
 import { askApi } from './api-client.ts';
 
 /** Most of the addresses belong to machines that are off, and `status` waits this long for them. */
@@ -37,6 +37,7 @@ export async function areNamesakes(a: TrackerAddress, b: TrackerAddress): Promis
 export async function findRelatedCluster(
   cluster: KnownCluster,
   instance: TrackerAddress,
+  advertised: AdvertisedInstances,
   found?: TrackerAddress,
 ): Promise<OtherCluster | undefined> {
   const { members, otherCluster: other } = cluster;
@@ -46,7 +47,7 @@ export async function findRelatedCluster(
     ...(found ? [found] : []),
     ...(other ? [{ host: other.address, port: instance.port }] : []),
     ...dead.map(({ address, clientPort }) => ({ host: address, port: clientPort })),
-    ...(isLoopback(instance.host) ? [] : await advertisedInstances(instance.host)),
+    ...(isLoopback(instance.host) ? [] : await advertised()),
   ];
   const ownId = candidates.length > 0 ? (await identityOf(instance))?.clusterId : undefined;
   if (!ownId) return undefined;
@@ -77,10 +78,14 @@ interface RelatedCluster {
 }
 
 /** Warns if the cluster of this machine's instance has been replaced. Its changes and backups are then of little use. */
-export async function warnIfReplaced(instance: TrackerAddress, found: TrackerAddress): Promise<void> {
+export async function warnIfReplaced(
+  instance: TrackerAddress,
+  advertised: AdvertisedInstances,
+  found: TrackerAddress,
+): Promise<void> {
   // An instance may show its cluster only to the holders of a token.
   const cluster = await askApi(instance, '/api/v1/cluster', ClusterSchema).catch(() => undefined);
-  const other = cluster && ((await findRelatedCluster(cluster, instance, found)) ?? cluster.otherCluster);
+  const other = cluster && ((await findRelatedCluster(cluster, instance, advertised, found)) ?? cluster.otherCluster);
   if (other?.relation !== 'successor') return;
   printError(
     `warning: this command uses the old cluster on this machine, although a new one runs at ${other.address}; see \`swarmkeeper status\``,

@@ -1,8 +1,7 @@
 import { ClusterSchema } from '../../api/schemas.ts';
 import { isLoopback } from '../../net/address.ts';
-import { lanAddresses } from '../../net/lan-addresses.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
-import { advertisedInstances } from './advertised-instances.ts';
+import { askForInstances } from './advertised-instances.ts';
 import { askApi } from './api-client.ts';
 import { type LocalSearch, localAddresses } from './local-instance.ts';
 import { identityOf } from './related-cluster.ts';
@@ -16,10 +15,9 @@ const ANSWER_MS = 3_000;
  */
 export async function witnessOfHang(master: TrackerAddress, search: LocalSearch): Promise<TrackerAddress | undefined> {
   if (await identityOf(master)) return undefined;
-  const interfaces = search.interfaces ?? (isLoopback(master.host) ? [] : lanAddresses());
-  const advertised = await Promise.all(interfaces.map(advertisedInstances));
+  const advertised = askForInstances(search.interfaces ?? (isLoopback(master.host) ? [] : undefined));
   const isMaster = (host: string, port: number) => host === master.host && port === master.port;
-  const others = [...(await localAddresses(search)), ...advertised.flat()].filter(
+  const others = [...(await localAddresses(search)), ...(await advertised())].filter(
     ({ host, port }) => !isMaster(host, port),
   );
   const witnesses = others.map(async (other) => {

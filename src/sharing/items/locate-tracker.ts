@@ -9,8 +9,8 @@ export type { ClusterLookup };
 export type SearchTimeout = number | 'brief';
 
 /** A brief search asks after 0, 100, 300 and 700 ms, which outlasts a usual election. The last two use broadcast too. */
-const BRIEF_MS = 850;
-const BRIEF_GROUP_ALONE_MS = 150;
+export const BRIEF_MS = 850;
+export const BRIEF_GROUP_ALONE_MS = 150;
 
 /**
  * Finds the master as a peer does, without opening one.

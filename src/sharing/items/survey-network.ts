@@ -1,3 +1,4 @@
+import { ownMedia } from '../../net/card-medium.ts';
 import type { ClusterLookup } from '../../peer/discovery/cluster/cluster-sockets.ts';
 import { servesNetwork } from '../../peer/discovery/directory.ts';
 import { listNearby } from '../../peer/discovery/local/lists.ts';
@@ -5,9 +6,7 @@ import { Roster } from '../../peer/discovery/local/roster.ts';
 import { besideCluster } from '../../peer/discovery/merged-list.ts';
 import { Network } from '../../peer/discovery/network/network.ts';
 import { PeerInfoRequester } from '../../peer/discovery/peer-info-requester.ts';
-
-/** By then, the search for a tracker has also tried broadcast and the remembered instances. */
-const WIDE_SEARCH_MS = 2_000;
+import { BRIEF_GROUP_ALONE_MS, BRIEF_MS } from './locate-tracker.ts';
 
 /**
  * Lists the contents of the peers in this network, and looks for the cluster meanwhile, without opening a peer. The
@@ -16,16 +15,18 @@ const WIDE_SEARCH_MS = 2_000;
  */
 export async function surveyNetwork(lookup: ClusterLookup) {
   const network = new Network(lookup);
-  const requester = new PeerInfoRequester(network, lookup);
+  const requester = new PeerInfoRequester(network, { groupAloneMs: BRIEF_GROUP_ALONE_MS, ...lookup });
   const roster = new Roster(network.mdns, false);
   try {
     await requester.open();
-    const wide = requester.answersNow(WIDE_SEARCH_MS).catch(() => false);
+    const brief = requester.answersNow(BRIEF_MS).catch(() => false);
     const { signal } = new AbortController();
-    const { found, incomplete } = await listNearby(network, roster, signal, () => servesNetwork(requester));
+    // From a cable, an access point delays at most the question. Any peer then answers within the least time of a list.
+    const media = new Set(ownMedia(network.scope.clock).values());
+    const isWired = media.has('wired') && !media.has('wireless');
+    const { found, incomplete } = await listNearby(network, roster, signal, () => isWired || servesNetwork(requester));
     const contents = found.all.sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1));
-    const mayBeElsewhere = contents.length === 0 || (lookup.memory?.trackers.length ?? 0) > 0;
-    await (mayBeElsewhere ? wide : requester.answersNow());
+    await (lookup.memory?.trackers.length ? brief : requester.answersNow());
     const warnings = incomplete.map(
       (machine) =>
         `the list of ${machine} is incomplete: it stopped answering, or a firewall drops even replies over UDP`,

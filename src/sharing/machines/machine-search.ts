@@ -51,7 +51,7 @@ export interface SearchEvents {
 }
 
 export class MachineSearch {
-  /** It also emits when `isComplete` or `slownessMs` has changed. */
+  /** It also emits when `isComplete`, `hasRosterAnswered` or `slownessMs` has changed. */
   readonly table: MachineTable;
   readonly #options: MachineSearchOptions;
   readonly #scope: Scope;
@@ -77,7 +77,9 @@ export class MachineSearch {
   #seekings: readonly Seeking[] = [];
   #ticks = 0;
   #rounds = 0;
-  /** `isComplete` and `slownessMs`, as the table's listeners know them. */
+  /** True if this search follows one without a break, and that one has found nobody outside the roster. */
+  #trustsRoster = false;
+  /** `isComplete`, `hasRosterAnswered` and `slownessMs`, as the table's listeners know them. */
   #toldProgress = '';
   #repeating: Scope | undefined;
 
@@ -127,7 +129,7 @@ export class MachineSearch {
 
   /** True once all members of the roster have answered, and nobody else has shown up after a repeated question. */
   get hasRosterAnswered(): boolean {
-    if (this.#rounds < 2 || this.#awaited.size > 0) return false;
+    if ((this.#rounds < 2 && !this.#trustsRoster) || this.#awaited.size > 0) return false;
     return this.#seekings.some(({ coverage }) => coverage === 'complete');
   }
 
@@ -148,8 +150,10 @@ export class MachineSearch {
   /** Begins a new search, for which earlier answers do not count. @param addresses as for `tick` */
   begin(addresses: Iterable<string>): void {
     const { network } = this.#options.discovery;
+    const { hasRosterAnswered } = this;
     this.table.recall();
     this.#reset();
+    this.#trustsRoster = hasRosterAnswered;
     this.tick(addresses);
     // A call opens this machine's firewall for the knock, so that the other one need not answer to the whole group.
     this.callAt(this.table.absent.map(({ host }) => host).filter((host) => network.isOnLink(host)));
@@ -198,6 +202,7 @@ export class MachineSearch {
   #reset(): void {
     this.#ticks = 0;
     this.#rounds = 0;
+    this.#trustsRoster = false;
     this.#greeters.clear();
     this.#awaited.clear();
     void this.#repeating?.close();
@@ -229,7 +234,7 @@ export class MachineSearch {
   }
 
   #tellProgress(): void {
-    const progress = `${this.isComplete} ${this.slownessMs}`;
+    const progress = `${this.isComplete} ${this.hasRosterAnswered} ${this.slownessMs}`;
     if (progress === this.#toldProgress) return;
     this.#toldProgress = progress;
     this.table.changes.emit(undefined);

@@ -39,7 +39,7 @@ const ADMIT_MS = 10_000;
 /** A stored delivery may wait for days. After these repeats, it leaves the settled machines in peace. */
 const OPENING_REPEATS = 10;
 /** The wait for the other logins of a machine has steps of this length, and at least one. */
-const LOGINS_STEP_MS = 50;
+const LOGINS_STEP_MS = 10;
 
 export interface OfferedContent {
   /** 20 bytes. */

@@ -116,6 +116,40 @@ test('only a tracker in the network may lead to further machines', async (t) => 
   assert.equal(await isCompleteWith('192.0.2.99'), false);
 });
 
+test('names and addresses end the search with the roster, and groups do not, even beside a tracker', async (t) => {
+  const room = await roomOf(t, 2);
+  const requester = {
+    tracker: { host: '192.0.2.99', port: 6969 },
+    expectedForMs: 0,
+    answersNow: async () => true,
+    locate: async () => {},
+    announce: () => ({ changed() {}, stop() {} }),
+  };
+  const found = async (...to: string[]) => {
+    const sender = await room.sender({ further: (network) => trackerMeeting(requester, network) });
+    const recipients = sender.offer(...to);
+    let isTold = false;
+    recipients.changes.on((mayBeOver) => {
+      isTold ||= mayBeOver && recipients.isSearchComplete;
+    });
+    const names = await foundAfter(250, room, recipients);
+    assert.equal(isTold, names !== undefined);
+    await sender.close();
+    await room.lan.pass(1_000);
+    return names;
+  };
+  assert.deepEqual(await found('PC-1.local'), ['pc-1']);
+  assert.deepEqual(await found('pc-1', SECOND), ['pc-1', 'pc-2']);
+  for (const other of ['lab', 'all', 'pc-3', '192.0.2.3']) assert.equal(await found('pc-1', other), undefined, other);
+});
+
+test('a name waits for a machine of the roster that has not answered', async (t) => {
+  const room = await roomOf(t, 2);
+  const sender = await room.sender();
+  room.losesUnicast = (from) => from === SECOND;
+  assert.equal(await foundAfter(1_500, room, sender.offer('pc-1')), undefined);
+});
+
 test('a question with only a port is answered', async (t) => {
   const room = await roomOf(t, 1);
   const { mdns } = room.lan.bareMachine(SENDER);

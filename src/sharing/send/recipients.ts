@@ -13,7 +13,7 @@ import { absentOf, isAmong, isAt, type Likeness, pairUp } from '../machines/mach
 import type { MachineSearch } from '../machines/machine-search.ts';
 import { type KnownMachine, type MachineTable, SILENT_MS } from '../machines/machine-table.ts';
 import { upgradeReasonOf } from '../machines/other-protocol.ts';
-import { isAddress, isAll, pinOf, sentAs, shownTarget } from '../machines/targets.ts';
+import { isAddress, isAll, isCalled, pinOf, sentAs, shownTarget } from '../machines/targets.ts';
 import { AddressPins, type StoredPins } from './address-pins.ts';
 import type { Report } from './offer-messages.ts';
 import { mayMeanOtherLogin, OneLogin, type RefusedTargets } from './one-login.ts';
@@ -73,7 +73,7 @@ export interface RecipientsOptions {
   readonly isInNetwork?: (host: string, target: string) => boolean;
 }
 
-type Search = Pick<MachineSearch, 'table' | 'isComplete' | 'slownessMs' | 'isOwn'>;
+type Search = Pick<MachineSearch, 'table' | 'isComplete' | 'hasRosterAnswered' | 'slownessMs' | 'isOwn'>;
 
 interface Line extends Likeness {
   readonly id: string;
@@ -197,9 +197,11 @@ export class Recipients {
     return this.#run?.isOutdated === true;
   }
 
-  /** True if no further machine is expected to answer. */
+  /** True if no further machine is expected to answer. Only `all` and labels wait for machines that no roster lists. */
   get isSearchComplete(): boolean {
-    return this.#run?.search.isComplete ?? true;
+    const search = this.#run?.search;
+    if (!search || search.isComplete) return true;
+    return search.hasRosterAnswered && this.to.every((target) => namesMachine(search.table, target));
   }
 
   /** The number of machines that have answered and are still at work, or wait for their users. */
@@ -250,7 +252,7 @@ export class Recipients {
       // A machine without a card looks like a clone of its former self, until that has left the table.
       else if (this.to.some(isAddress)) this.#meet(table, table.present);
       this.#needsReview = true;
-      this.changes.emit(machine === undefined && search.isComplete);
+      this.changes.emit(machine === undefined && this.isSearchComplete);
     });
     this.#run = {
       search,
@@ -482,6 +484,12 @@ export class Recipients {
     if (!run || nowMs - run.begunAtMs < STALL_MS) return row;
     return { ...row, stall: { ...silentStall(false, row.reason), since: Math.round(run.epochMs + run.begunAtMs) } };
   }
+}
+
+/** Returns whether a target is the name or the address of present machines, and no group. */
+function namesMachine(table: MachineTable, target: string): boolean {
+  const meant = table.present.filter((machine) => table.includes(machine, target));
+  return meant.length > 0 && (isAddress(target) || meant.every((machine) => isCalled(machine, target)));
 }
 
 /** Returns whether a machine with these targets is the one that the addresses of a line are pinned to. */

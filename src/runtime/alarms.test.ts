@@ -21,6 +21,19 @@ test('alarms share one timer, ring in order and never early, and not at all once
   assert.equal(clock.pendingTimers, 0);
 });
 
+test('alarms with the same time ring in the order in which they were set', (t) => {
+  const { scope, clock } = testScope(t);
+  const alarms = new Alarms(scope);
+  const all = Array.from({ length: 100 }, (_, i) => i);
+  const rung: number[] = [];
+  for (const i of all) alarms.set(1 + (i % 3), () => rung.push(i));
+  clock.tick(3);
+  assert.deepEqual(
+    rung,
+    all.toSorted((a, b) => (a % 3) - (b % 3)),
+  );
+});
+
 test('an alarm that is due does not ring if an earlier one cancels it or closes the scope', (t) => {
   const { scope, clock } = testScope(t);
   const alarms = new Alarms(scope);

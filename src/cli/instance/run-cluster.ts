@@ -65,6 +65,8 @@ export interface InstancePlan {
 }
 
 const WATCH_MS = 500;
+/** The user waits for the first master, so the first looks follow each other more quickly. */
+const FIRST_LOOKS = { count: 50, everyMs: 50 };
 /** Instances that have not joined the cluster of another machine after this time need help. */
 const JOINING_MS = 10_000;
 
@@ -185,7 +187,7 @@ class ClusterRun {
 
   async #keepWatching(): Promise<void> {
     let warnAtMs = this.#plan.joins.length > 0 ? performance.now() + JOINING_MS : Number.POSITIVE_INFINITY;
-    while (!this.#stopping) {
+    for (let looks = 0; !this.#stopping; looks++) {
       const seen = await this.#watch.look();
       const view = seen && (this.#relatedWatch?.complete(seen) ?? seen);
       if (this.#stopping) return;
@@ -199,7 +201,8 @@ class ClusterRun {
       // The advice about awaited instances is for those who start each of them, and names an option of `tracker`.
       this.#view?.show(viewLines(this.#seen, view && { ...view, awaited: 0 }, this.#deadInstances(view)));
       this.#seen = view;
-      await sleep(WATCH_MS, undefined, { ref: false });
+      const isStarting = this.#master === null && looks < FIRST_LOOKS.count;
+      await sleep(isStarting ? FIRST_LOOKS.everyMs : WATCH_MS, undefined, { ref: false });
     }
   }
 

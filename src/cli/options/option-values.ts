@@ -303,7 +303,8 @@ export function trackerAddress(value: string): TrackerAddress {
 export function trackerHost(value: string): TrackerAddress {
   const hasNoPort = value.endsWith(']') || (!value.includes(':') && /\D/.test(value));
   try {
-    if (isIP(value) !== 0) return { host: value, port: DEFAULT_CLIENT_PORT };
+    // Node's first test for IPv6 takes a twentieth of a short command's time.
+    if (value.split(':').length > 2 && isIP(value) === 6) return { host: value, port: DEFAULT_CLIENT_PORT };
     return trackerAddress(hasNoPort ? `${value}:${DEFAULT_CLIENT_PORT}` : value);
   } catch {
     throw new InvalidArgumentError(

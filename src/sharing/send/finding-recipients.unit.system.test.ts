@@ -143,6 +143,16 @@ test('names and addresses end the search with the roster, and groups do not, eve
   for (const other of ['lab', 'all', 'pc-3', '192.0.2.3']) assert.equal(await found('pc-1', other), undefined, other);
 });
 
+test('an offer that follows a search asks the roster again, but does not repeat the wait for others', async (t) => {
+  const room = await roomOf(t, 2);
+  const sender = await room.sender();
+  assert.deepEqual(await foundAfter(QUICK_MS, room, sender.offer('lab')), ['pc-1', 'pc-2']);
+  assert.deepEqual(await foundAfter(20, room, sender.offer('pc-1')), ['pc-1']);
+  await room.lan.pass(QUICK_MS);
+  room.losesUnicast = (from) => from === SECOND;
+  assert.equal(await foundAfter(1_500, room, sender.offer('pc-1')), undefined);
+});
+
 test('a name waits for a machine of the roster that has not answered', async (t) => {
   const room = await roomOf(t, 2);
   const sender = await room.sender();

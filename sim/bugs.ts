@@ -275,6 +275,18 @@ export const BUGS: Readonly<Record<string, Bug>> = {
       },
     },
   },
+  'shorter-promise-not-told': {
+    rule: 10,
+    what: 'a voter promises a punctual master less than usual, and does not tell it',
+    concerns: {
+      Pace: class extends Pace {
+        override promise() {
+          super.promise();
+          this.state.creditMs = Math.max(this.state.creditMs, 0);
+        }
+      },
+    },
+  },
   'lease-uses-own-timeout': {
     rule: 10,
     what: 'the lease lasts as long as the election timeout of the master, which the voters have not promised',

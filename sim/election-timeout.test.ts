@@ -85,6 +85,38 @@ describe('a stall that is shorter than the election timeout', () => {
   });
 });
 
+describe('the default election timeout', () => {
+  const DEFAULT = 'a=200 b=200 c=200';
+  const LATE_HEARTBEAT = ['stall a', 'live 120', 'resume a', 'live 100'];
+
+  it('replaces a punctual master within a quarter of a second', () => {
+    assertWithin(untilAnswering(cluster(DEFAULT).play('stall a'), ['b', 'c']), 150, 250);
+  });
+
+  it('waits longer for a master whose heartbeat was late, until it has been punctual for five minutes', () => {
+    const stage = cluster(DEFAULT).play(...LATE_HEARTBEAT, 'live 290000');
+    assertUndisturbed(stage, 'stall a', 'live 240', 'resume a', 'live 301000');
+    assertWithin(untilAnswering(stage.play('stall a'), ['b', 'c']), 150, 250);
+  });
+
+  it('is not shortened if it is 300 ms or more', () => {
+    assertUndisturbed(cluster('a=300 b=300 c=300'), 'stall a', 'live 240', 'resume a', 'live 100');
+  });
+
+  it('shortens the lease in rejections too', () => {
+    const stage = cluster(DEFAULT);
+    const core = stage.core('b');
+    const envelope = { cluster: 'test', from: 'a', to: 'b', boot: 1, nonce: 0 };
+    const append = { type: 'append', prevIndex: 9, prevTerm: 1, entries: [], commit: 0, stamp: 400 } as const;
+    const stampsOfReply = (term: number) =>
+      core
+        .step({ type: 'message', message: { ...append, ...envelope, term } }, 400)
+        .flatMap((effect) => (effect.type === 'send' && 'stamp' in effect.message ? Math.round(effect.message.stamp) : []));
+    assert.deepEqual(stampsOfReply(1), [310]);
+    assert.deepEqual(stampsOfReply(0), [Number.NEGATIVE_INFINITY]);
+  });
+});
+
 describe('a long election timeout', () => {
   it('ends with an election if the master stays silent', () => {
     assertWithin(untilAnswering(cluster(LONG).play('stall a'), ['b', 'c']), 5_000, 5_300);
@@ -135,7 +167,7 @@ describe('a long election timeout', () => {
 
 describe('members with different election timeouts', () => {
   it('replace a silent master when the timeouts of a majority have passed', () => {
-    assertWithin(untilAnswering(cluster('a=5000').play('stall a'), ['b', 'c']), 300, 500);
+    assertWithin(untilAnswering(cluster('a=5000').play('stall a'), ['b', 'c']), 150, 260);
     assertWithin(untilAnswering(cluster('b=2000').play('stall a'), ['b', 'c']), 2_000, 2_300);
     assertWithin(untilAnswering(cluster('b=2000 c=1000').play('stall a'), ['b', 'c']), 2_000, 2_300);
   });
@@ -155,6 +187,10 @@ describe('members with different election timeouts', () => {
     }
     assert.ok(stage.mayAnswer('b') || stage.mayAnswer('c'));
   };
+  it('never let two masters answer if the voters promise less than the master would', () => {
+    cutOff({}, 'a=300');
+    assert.throws(() => cutOff(BUGS['shorter-promise-not-told'].concerns!, 'a=300', 'propose a x', 'settle'), /two masters/);
+  });
   for (const [title, timeouts, ...commands] of [
     ['never let two masters answer', 'a=5000'],
     ['... even if the voters restart with a shorter one', LONG, 'crash b c', 'timeouts b=300 c=300', 'restart b c'],

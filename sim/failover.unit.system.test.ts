@@ -101,7 +101,7 @@ function within(end: End, most: { median: number; worst: number }, distanceMs = 
 
 describe(`the gap without a master, in virtual time, disks of ${DISK_MS} ms`, () => {
   within('killed, and its connections close', { median: 40, worst: 150 });
-  within('silent', { median: 420, worst: 1_000 });
+  within('silent', { median: 260, worst: 1_000 });
   within('handing over', { median: 40, worst: 150 });
 });
 

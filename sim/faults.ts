@@ -88,7 +88,7 @@ const KINDS: readonly Fault[] = [
 ];
 
 /** Their number has no factor in common with that of the distances, so that all combinations occur. */
-const ELECTION_TIMEOUTS_MS = [[300], [300], [1_000], [300, 2_000, 300, 600]];
+const ELECTION_TIMEOUTS_MS = [[200], [200, 300], [1_000], [200, 2_000, 300, 600]];
 
 /** Draws a mix of faults. Each seed has only some kinds of fault, so that one kind does not hide the effects of another. */
 export function drawScenario(random: Random, seed: number): Scenario {

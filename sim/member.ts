@@ -1,7 +1,7 @@
 import { LATEST_CHORES_MS } from '../src/cluster/chores.ts';
 import type { CommitRule } from '../src/cluster/consensus/commit-rule.ts';
 import type { Concerns } from '../src/cluster/consensus/concerns.ts';
-import { graceOf } from '../src/cluster/consensus/config.ts';
+import { timingOf } from '../src/cluster/consensus/config.ts';
 import { Core } from '../src/cluster/consensus/core.ts';
 import type { Effect, Persist } from '../src/cluster/consensus/effects.ts';
 import type { Event } from '../src/cluster/consensus/events.ts';
@@ -84,7 +84,8 @@ export class Member implements Observed {
     this.tables = disk.tables;
     const { scenario } = world;
     const timeouts = scenario.electionTimeoutsMs;
-    this.graceMs = graceOf(timeouts[(slot + this.boot) % timeouts.length]);
+    const timing = timingOf(timeouts[(slot + this.boot) % timeouts.length]);
+    this.graceMs = timing.graceMs;
     this.commit = scenario.commitRules[(slot + this.boot) % scenario.commitRules.length];
     this.core = new Core({
       commit: this.commit,
@@ -93,7 +94,7 @@ export class Member implements Observed {
       stored: disk.stored(),
       now: this.clock(),
       random: world.random.next,
-      timing: { replaceAfterMs: scenario.replaceAfterMs, evenVotersMs: 2_000, graceMs: this.graceMs },
+      timing: { replaceAfterMs: scenario.replaceAfterMs, evenVotersMs: 2_000, ...timing },
       limits: {
         keepLogBytes: scenario.keepLogBytes,
         snapshotChunkBytes: CHUNK_BYTES,

@@ -6,7 +6,7 @@ describe('the core lets its host sleep', () => {
   it('until the next heartbeat or the election timeout', () => {
     const stage = new Stage().play('cluster a b c', 'live 1000', 'sleep 50', 'tick a', 'settle');
     assert.equal(stage.core('a').tickAt, 1_100);
-    assert.ok(stage.core('b').tickAt >= 1_350);
+    assert.equal(stage.core('b').tickAt, 1_265);
   });
 
   it('without a deadline if it is alone', () => {

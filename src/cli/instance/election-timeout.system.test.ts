@@ -77,9 +77,9 @@ test('status --why suggests the option at every instance after two elections tha
 });
 
 test('an election timeout out of range is refused', async () => {
-  for (const value of ['299', '60001', '1s']) {
+  for (const value of ['199', '60001', '1s']) {
     const { code, stderr } = await runSwarmkeeper(['up', '--election-timeout', value]);
     assert.equal(code, 2);
-    assert.match(stderr, /--election-timeout.*Give a whole number from 300 to 60000/);
+    assert.match(stderr, /--election-timeout.*Give a whole number from 200 to 60000/);
   }
 });

@@ -109,7 +109,7 @@ export const INSTANCE_FLAGS = {
     parse: values.compactSeconds,
   },
   '--election-timeout <ms>': {
-    help: 'Elect a new master if the current one has not responded for this long: 300 to 60000. Raise it on machines that stall. A master whose process ends is still replaced immediately (default: 300)',
+    help: 'Elect a new master if the current one has not responded for this long: 200 to 60000. Raise it on machines that stall. A master whose process ends is still replaced immediately (default: 200, and 300 after a late heartbeat)',
     parse: values.electionTimeoutMs,
     isSameEverywhere: true,
   },

@@ -6,6 +6,8 @@ export interface Timing {
   readonly heartbeatMs: number;
   /** A voter that has heard its master within this time does not vote for another member. The lease depends on this. */
   readonly electionMinMs: number;
+  /** Takes the place of `electionMinMs` while the master's messages arrive on time; see `Pace`. At most `electionMinMs`. */
+  readonly steadyElectionMs: number;
   /**
    * A slave campaigns after a random silence in [electionMinMs, electionMaxMs]. A master without a quorum for
    * electionMaxMs steps down.
@@ -91,6 +93,7 @@ export interface Limits {
 export const DEFAULT_TIMING: Timing = {
   heartbeatMs: 50,
   electionMinMs: 300,
+  steadyElectionMs: 200,
   electionMaxMs: 450,
   graceMs: 0,
   leaseMs: 240,
@@ -115,16 +118,22 @@ export const DEFAULT_TIMING: Timing = {
 /** How often a member wants a tick while it waits for something that has no deadline. */
 export const BUSY_TICK_MS = 10;
 
-/** The default election timeout is also the shortest, because the lease of any master depends on it. */
-export const DEFAULT_ELECTION_TIMEOUT_MS = DEFAULT_TIMING.electionMinMs;
+/** The default election timeout is also the shortest: the lease that it allows must outlast a lost heartbeat. */
+export const DEFAULT_ELECTION_TIMEOUT_MS = DEFAULT_TIMING.steadyElectionMs;
 export const LONGEST_ELECTION_TIMEOUT_MS = 60_000;
+
+/** Returns the times that depend on the election timeout. */
+export function timingOf(electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS): Pick<Timing, 'steadyElectionMs' | 'graceMs'> {
+  const steadyElectionMs = Math.min(electionTimeoutMs, DEFAULT_TIMING.electionMinMs);
+  return { steadyElectionMs, graceMs: graceOf(electionTimeoutMs) };
+}
 
 /**
  * Returns `Timing.graceMs` for an election timeout. The silence of a stalled master begins with its last heartbeat
  * before the stall and ends with the first one after it, so up to two heartbeats are added.
  */
 export function graceOf(electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS): number {
-  const longerMs = electionTimeoutMs - DEFAULT_ELECTION_TIMEOUT_MS;
+  const longerMs = Math.max(0, electionTimeoutMs - DEFAULT_TIMING.electionMinMs);
   return longerMs + Math.min(longerMs, 2 * DEFAULT_TIMING.heartbeatMs);
 }
 
@@ -168,6 +177,7 @@ export function checkTiming(timing: Timing): Timing {
   );
   need(heartbeatMs * 2 < leaseMs, `heartbeatMs (${heartbeatMs}) must fit at least twice into leaseMs (${leaseMs})`);
   need(electionMinMs < electionMaxMs, 'electionMinMs must be below electionMaxMs');
+  need(timing.steadyElectionMs <= electionMinMs, 'steadyElectionMs must not exceed electionMinMs');
   need(timing.graceMs >= 0, 'graceMs must not be negative');
   need(timing.retryMinMs < timing.retryMaxMs, 'retryMinMs must be below retryMaxMs');
   return timing;

@@ -390,7 +390,6 @@ export class Core {
     if (this.election.isFromTheDead(message)) return false;
     if (message.term < state.term) {
       const { term, log } = state;
-      const { stamp } = message;
       const prevIndex = message.type === 'append' ? message.prevIndex : message.meta.index;
       state.sendDurably(message.from, {
         type: 'append-reject',
@@ -398,7 +397,8 @@ export class Core {
         prevIndex,
         hintIndex: log.last,
         hintTerm: log.lastTerm,
-        stamp,
+        // Nothing was promised, and the sender may be the master again when this arrives.
+        stamp: Number.NEGATIVE_INFINITY,
       });
       return false;
     }

@@ -105,12 +105,12 @@ export class Election {
   /** A message of the current term's master arrived. */
   masterHeard(): void {
     const { state } = this;
+    this.pace.promise();
     state.masterHeardAt = state.now;
     state.hasFollowed = true;
-    this.pace.promise();
     this.unanswered = 0;
     this.backing = false;
-    this.waitFor(state.master);
+    this.waitFor(state.master, this.pace.isSteady ? this.steadyPatienceMs : this.patienceMs);
     // The master still sends messages long after its death was reported. So the report was wrong, and the promise holds again.
     if (state.masterDied && state.now > this.masterDiedAt + state.timing.electionMinMs) state.masterDied = false;
   }
@@ -122,10 +122,7 @@ export class Election {
     this.masterDiedAt = state.now;
     this.deadMaster = state.master;
     this.deadTerm = state.term;
-    const rank = state.membership
-      .counted()
-      .filter((id) => id !== state.master)
-      .indexOf(state.self.member);
+    const { rank } = this;
     if (rank < 0) return;
     this.campaignAt = Math.min(this.campaignAt, state.now + rank * state.timing.staggerMs);
     this.tick();
@@ -137,9 +134,9 @@ export class Election {
   }
 
   /** Starts the wait for a sign of life of the master, or of a candidate that got this member's vote. */
-  private waitFor(member: MemberId | null): void {
+  private waitFor(member: MemberId | null, patienceMs: number): void {
     const { now, timing } = this.state;
-    this.campaignAt = now + this.patienceMs + this.graceMs;
+    this.campaignAt = now + patienceMs + this.graceMs;
     if (this.graceMs === 0) return;
     this.awaited = member;
     this.graceEndsAt = now + timing.electionMinMs + this.graceMs;
@@ -151,6 +148,21 @@ export class Election {
     // Start a new random wait at the latest, so that the voters do not all campaign at this moment.
     const { now, timing } = this.state;
     this.campaignAt = Math.max(this.campaignAt - this.graceMs, now + this.patienceMs - timing.electionMinMs);
+  }
+
+  /** The place of this member among the voters without the master, from 0; -1 if it is no voter. */
+  private get rank(): number {
+    const { membership, master, self } = this.state;
+    return membership
+      .counted()
+      .filter((id) => id !== master)
+      .indexOf(self.member);
+  }
+
+  /** Punctual voters need no random wait: they campaign one after the other, and the first leaves time for all promises to end. */
+  private get steadyPatienceMs(): number {
+    const { steadyElectionMs, staggerMs } = this.state.timing;
+    return steadyElectionMs + (this.rank + 1) * staggerMs;
   }
 
   private get graceMs(): number {
@@ -307,7 +319,7 @@ export class Election {
     const granted = free && this.isUpToDate(lastTerm, lastIndex) && this.debt.paidBy(lastTerm, lastIndex);
     if (granted && state.vote === null) {
       state.setHardState(state.term, message.from);
-      this.waitFor(message.from);
+      this.waitFor(message.from, this.patienceMs);
       this.saving = true;
       this.backing = true;
     }

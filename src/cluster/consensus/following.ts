@@ -7,7 +7,7 @@ export class Following {
   protected readonly state: State;
   /** Up to here, the log is known to equal that of the current term's master. Starts at 0 under every master. */
   protected matched = 0;
-  /** The newest timestamp from the master of this term, with the credit for a longer promise. It is echoed. */
+  /** The newest timestamp from the master of this term, with the credit for a longer or shorter promise. It is echoed. */
   private stamp = Number.NEGATIVE_INFINITY;
   /** The last acknowledged index. Acknowledgements are idempotent, so this only saves messages. */
   private acknowledged = 0;
@@ -39,7 +39,7 @@ export class Following {
         prevIndex,
         hintIndex,
         hintTerm,
-        stamp: message.stamp,
+        stamp: this.rejectionStamp(message.stamp),
       });
       return;
     }
@@ -77,6 +77,11 @@ export class Following {
   /** Records the timestamp of the message that has just extended this member's promise. */
   heardStamp(stamp: number): void {
     this.stamp = Math.max(this.stamp, stamp + this.state.creditMs);
+  }
+
+  /** Rule 10: a rejection extends the lease too. It claims no longer promise, because the master also dates the rejection by it. */
+  protected rejectionStamp(stamp: number): number {
+    return stamp + Math.min(this.state.creditMs, 0);
   }
 
   /** Rule 1: only what is on disk is acknowledged. */

@@ -11,7 +11,7 @@ import type { State } from './state.ts';
  */
 export class Lease {
   protected readonly state: State;
-  /** The send time of the newest message that each member has acknowledged in this term, later by what it promised in addition. */
+  /** The send time of the newest message that each member has acknowledged in this term, moved by its credit (see `Pace`). */
   private readonly sentAt = new Map<MemberId, number>();
   /** The master's first entry of its term. Until it is applied, the tables may lack older acknowledged entries. */
   private firstIndex = 0;

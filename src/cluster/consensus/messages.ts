@@ -51,7 +51,7 @@ interface LastEntry {
 
 /**
  * The master's clock when it sent the message. The receiver echoes it, and the lease counts from there. A voter that promises more
- * than `electionMinMs` adds the difference in its `append-ack` (see `Pace`).
+ * or less than `electionMinMs` adds the difference (see `Pace`).
  */
 interface Stamped {
   readonly stamp: number;

@@ -4,7 +4,7 @@ import { majority } from './quorum.ts';
 import type { State } from './state.ts';
 
 /**
- * Adapts the times of the protocol to the distance between the members.
+ * Adapts the times of the protocol to the distance between the members, and to the punctuality of the master.
  *
  * The times in `config.ts` suit members on one switch. Over a distance, each reply arrives a round trip later, and a lost message
  * about two. So a member extends its times by its own measurements. Members need not agree on them:
@@ -13,6 +13,10 @@ import type { State } from './state.ts';
  *   echoes, less what the clocks may drift apart. So the lease grows by what a majority has promised, and no more (rule 10).
  * - A promise must outlast a restart. So its greatest length is part of the hard state: the disk has it before an acknowledgement
  *   with a longer promise leaves (rule 1), and the next run keeps a promise of that length.
+ *
+ * Nearby members whose master is always on time go the other way. They promise only `steadyElectionMs`, and echo an earlier stamp, so
+ * the lease shrinks with the promise. The master needs no knowledge of this, and may run any release. A busy machine delays heartbeats
+ * a little far more often than it stalls for long. So one late heartbeat brings back the usual times, for several minutes.
  *
  * A wrong measurement can cost time, but it cannot give two masters a lease.
  */
@@ -23,6 +27,10 @@ export class Pace {
   /** Measured by the host, in milliseconds. */
   private roundTrips: ReadonlyMap<MemberId, number> = new Map();
   private distanceMs = 0;
+  /** The term of the last promise. */
+  private promisedIn = 0;
+  /** When a message of a master last came late. */
+  private lateAt = Number.NEGATIVE_INFINITY;
 
   constructor(state: State) {
     this.state = state;
@@ -51,12 +59,22 @@ export class Pace {
     return true;
   }
 
-  /** A message of the master arrived: promise to elect no other for a while. */
+  /** A message of the master arrived: promise to elect no other for a while. Call this before updating `masterHeardAt`. */
   promise(): void {
     const { state, near } = this;
-    const { electionMinMs } = state.timing;
-    state.promisedUntil = Math.max(state.promisedUntil, state.now + electionMinMs);
-    state.creditMs = ((electionMinMs - near.electionMinMs) * (1 - near.clockDrift)) / (1 + near.clockDrift);
+    const silenceMs = state.now - state.masterHeardAt;
+    if (state.term === this.promisedIn && silenceMs > LATE_HEARTBEATS * near.heartbeatMs) this.lateAt = state.now;
+    this.promisedIn = state.term;
+    const promiseMs = this.isSteady ? near.steadyElectionMs : state.timing.electionMinMs;
+    state.promisedUntil = Math.max(state.promisedUntil, state.now + promiseMs);
+    state.creditMs = ((promiseMs - near.electionMinMs) * (1 - near.clockDrift)) / (1 + near.clockDrift);
+  }
+
+  /** Whether `steadyElectionMs` applies. */
+  get isSteady(): boolean {
+    const { state, near } = this;
+    if (this.distanceMs > 0 || near.steadyElectionMs === near.electionMinMs) return false;
+    return state.now > this.lateAt + UNSTEADY_MS;
   }
 
   protected store(promiseLimitMs: number): void {
@@ -109,3 +127,7 @@ const STEP_MS = 10;
 /** A greater distance counts as this one. */
 const FARTHEST_MS = 1_000;
 const LIMIT_STEP_MS = 100;
+/** A message of the master is late after a silence of this many heartbeats. */
+const LATE_HEARTBEATS = 2;
+/** The usual times apply for this long after a late message. */
+const UNSTEADY_MS = 300_000;

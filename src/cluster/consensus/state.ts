@@ -48,7 +48,7 @@ export class State {
   masterHeardAt: number;
   /** Until then this member elects no other master, because the lease depends on that. Set by `Pace`. Never decreases. */
   promisedUntil = 0;
-  /** How much longer the last promise was than `electionMinMs` requires, on the master's clock, ms. */
+  /** How much longer the last promise was than `electionMinMs` requires, on the master's clock, ms. Negative if it was shorter. */
   creditMs = 0;
   /** No promise is longer. The next write of the hard state stores it, if it exceeds the configured `electionMinMs`. */
   promiseLimitMs: number;

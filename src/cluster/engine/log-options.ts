@@ -24,7 +24,7 @@ export interface LogChoices {
    */
   readonly replaceAfterMs?: number;
   /**
-   * A stall that is shorter than this causes no election: 300 to 60,000. A dead master is replaced immediately.
+   * A stall that is shorter than this causes no election: 200 to 60,000. A dead master is replaced immediately.
    * With etcd it has no effect up to a second, because etcd grants no shorter lease.
    */
   readonly electionTimeoutMs?: number;

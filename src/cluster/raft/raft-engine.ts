@@ -3,7 +3,7 @@ import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
 import { encodeMessage } from '../consensus/codec.ts';
-import { BUSY_TICK_MS, DEFAULT_LIMITS, DEFAULT_TIMING, graceOf } from '../consensus/config.ts';
+import { BUSY_TICK_MS, DEFAULT_LIMITS, DEFAULT_TIMING, graceOf, timingOf } from '../consensus/config.ts';
 import { Core } from '../consensus/core.ts';
 import type { Effect, Persist } from '../consensus/effects.ts';
 import type { Entry } from '../consensus/entry.ts';
@@ -358,7 +358,7 @@ export class RaftEngine implements LogEngine {
       commit: this.#options.commit,
       leastLevel: this.#options.leastLevel,
       limits: { keepLogBytes },
-      timing: { replaceAfterMs, graceMs: graceOf(this.#options.electionTimeoutMs) },
+      timing: { replaceAfterMs, ...timingOf(this.#options.electionTimeoutMs) },
     });
     // These buffers have no other owner: the disk, members and clients received copies.
     this.#core.log.release = freeBuffer;

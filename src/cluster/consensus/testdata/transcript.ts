@@ -1,5 +1,5 @@
 import type { Concerns } from '../concerns.ts';
-import { graceOf, type Limits, type Timing } from '../config.ts';
+import { type Limits, type Timing, timingOf } from '../config.ts';
 import { Core } from '../core.ts';
 import { type Effect, emptyDisk, type Persist } from '../effects.ts';
 import type { Entry } from '../entry.ts';
@@ -307,7 +307,7 @@ export class Stage {
       now: this.now,
       // The first member always has the shortest election timeout.
       random: () => Math.min(0.99, rank * 0.3),
-      timing: { graceMs: graceOf(this.timeouts.get(member.id)), ...this.timing },
+      timing: { ...timingOf(this.timeouts.get(member.id)), ...this.timing },
       commit: this.waitingForAll.has(member.id) ? 'all' : 'majority',
       leastLevel: this.leastLevel,
       limits: this.limits,

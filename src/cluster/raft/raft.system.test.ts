@@ -423,7 +423,7 @@ describe('raft log of three', () => {
     });
     await assert.rejects(cluster.start('d', { expect: 8 }), RangeError);
     await assert.rejects(cluster.start('e', { replaceAfterMs: 100 }), RangeError);
-    await assert.rejects(cluster.start('f', { electionTimeoutMs: 299 }), RangeError);
+    await assert.rejects(cluster.start('f', { electionTimeoutMs: 199 }), RangeError);
   });
 
   it('admits no instance without the key', async (t) => {

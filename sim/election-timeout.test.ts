@@ -111,7 +111,9 @@ describe('the default election timeout', () => {
     const stampsOfReply = (term: number) =>
       core
         .step({ type: 'message', message: { ...append, ...envelope, term } }, 400)
-        .flatMap((effect) => (effect.type === 'send' && 'stamp' in effect.message ? Math.round(effect.message.stamp) : []));
+        .flatMap((effect) =>
+          effect.type === 'send' && 'stamp' in effect.message ? Math.round(effect.message.stamp) : [],
+        );
     assert.deepEqual(stampsOfReply(1), [310]);
     assert.deepEqual(stampsOfReply(0), [Number.NEGATIVE_INFINITY]);
   });
@@ -189,7 +191,10 @@ describe('members with different election timeouts', () => {
   };
   it('never let two masters answer if the voters promise less than the master would', () => {
     cutOff({}, 'a=300');
-    assert.throws(() => cutOff(BUGS['shorter-promise-not-told'].concerns!, 'a=300', 'propose a x', 'settle'), /two masters/);
+    assert.throws(
+      () => cutOff(BUGS['shorter-promise-not-told'].concerns!, 'a=300', 'propose a x', 'settle'),
+      /two masters/,
+    );
   });
   for (const [title, timeouts, ...commands] of [
     ['never let two masters answer', 'a=5000'],

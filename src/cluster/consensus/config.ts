@@ -123,7 +123,9 @@ export const DEFAULT_ELECTION_TIMEOUT_MS = DEFAULT_TIMING.steadyElectionMs;
 export const LONGEST_ELECTION_TIMEOUT_MS = 60_000;
 
 /** Returns the times that depend on the election timeout. */
-export function timingOf(electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS): Pick<Timing, 'steadyElectionMs' | 'graceMs'> {
+export function timingOf(
+  electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS,
+): Pick<Timing, 'steadyElectionMs' | 'graceMs'> {
   const steadyElectionMs = Math.min(electionTimeoutMs, DEFAULT_TIMING.electionMinMs);
   return { steadyElectionMs, graceMs: graceOf(electionTimeoutMs) };
 }

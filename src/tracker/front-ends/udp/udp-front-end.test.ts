@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { encodeConnectRequest } from '../../../bittorrent/bep15.ts';
 import { BATCH_SLOTS } from '../../../net/udp/udp-socket.ts';
+import { LONG_GATHER_OPERATIONS } from '../../answering/batch-pace.ts';
 import { CLIENT, TestCluster } from '../../testing/test-cluster.ts';
 
 const ROUNDS = 10;
@@ -38,4 +39,15 @@ test('changes are not delayed if the socket runs empty', async (t) => {
 
 test('changes are not delayed by a backlog of changes', async (t) => {
   assert.equal(await entriesFor(t, BATCH_SLOTS - 4, 4), ROUNDS);
+});
+
+test('a burst of changes is proposed when it fills an entry of the log, and its rest when the socket is empty', async (t) => {
+  const cluster = new TestCluster(t);
+  const [master] = cluster.instances;
+  const arrive = (count: number, firstPort: number) =>
+    master.socket.arrive(...Array.from({ length: count }, (_, i) => cluster.announce(1, { port: firstPort + i })));
+  for (let port = 1; port <= LONG_GATHER_OPERATIONS + BATCH_SLOTS; port += BATCH_SLOTS) arrive(BATCH_SLOTS, port);
+  assert.equal(master.log.proposed.length, 1);
+  await cluster.pass();
+  assert.equal(master.log.proposed.length, 2);
 });

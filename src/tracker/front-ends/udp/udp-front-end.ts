@@ -2,7 +2,7 @@ import { REQUEST_ANNOUNCE, REQUEST_CONNECT, REQUEST_SCRAPE, SCRAPE_INFO_HASHES }
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import { DatagramSlots } from '../../../net/udp/datagram-slots.ts';
 import { BATCH_SLOTS, RECEIVE_STRIDE, type UdpSocket } from '../../../net/udp/udp-socket.ts';
-import { LONG_GATHER_MS } from '../../answering/batch-pace.ts';
+import { LONG_GATHER_MS, LONG_GATHER_OPERATIONS } from '../../answering/batch-pace.ts';
 import type { LateDatagrams } from '../../answering/late-announces.ts';
 import type { LocalPeers } from '../../answering/local-peers.ts';
 import { GROUPS, type LogGroups } from '../../answering/log-group.ts';
@@ -98,11 +98,14 @@ export class UdpFrontEnd {
     }
     const { announces } = replies;
     const ms = timed ? performance.now() - began : 0;
-    // After a full batch, more requests probably wait. If they are mostly changes, a delay would only leave the thread without work.
-    if (arrived === BATCH_SLOTS && replies.queued > BATCH_SLOTS / 2) this.#groups.noteBacklog();
+    // After a full batch, more requests probably wait. If they are mostly changes, a timer would only leave the thread without work.
+    const isFull = arrived === BATCH_SLOTS;
+    if (isFull && replies.queued > BATCH_SLOTS / 2) this.#groups.noteBacklog();
     if (this.#socket.isResting && replies.queued > arrived / 2) this.#groups.noteBacklog(LONG_GATHER_MS);
     // Propose first, so that as little as possible happens between the last check of the lease and the sending.
-    this.#groups.send();
+    // A small proposal first takes along the changes that are still in the socket.
+    if (isFull && this.#groups.writer.operations < LONG_GATHER_OPERATIONS) this.#groups.sendSoon();
+    else this.#groups.send();
     if (!replies.send(this.#gate.mayAnswer())) {
       this.#gate.close();
       this.#holdAgain(received, count);

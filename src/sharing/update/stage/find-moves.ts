@@ -1,3 +1,4 @@
+import { earlierIndex, type FileRun, reversedRuns } from '../../../bittorrent/files/file-runs.ts';
 import type { Delta } from './delta.ts';
 import type { LocalVersion } from './local-version.ts';
 
@@ -17,16 +18,16 @@ const HINTS: readonly Describe[] = [
 export function findMoves(old: LocalVersion, next: LocalVersion, delta: Delta): Map<number, string> {
   const sumOf = old.manifest && next.manifest ? chunkSum : () => 0n;
   const contentOf: Describe = (version, index) => `${version.info.files.lengthOf(index)} ${sumOf(version, index)}`;
-  const onlyIn = (one: LocalVersion, indexes: readonly number[], other: LocalVersion) =>
+  const onlyIn = (one: LocalVersion, indexes: readonly number[], other: LocalVersion, runs: readonly FileRun[]) =>
     indexes.filter((index) => {
       const length = one.info.files.lengthOf(index);
-      const namesake = other.indexOf(one.pathOf(index));
+      const namesake = earlierIndex(runs, index);
       if (namesake === undefined || other.info.files.lengthOf(namesake) !== length) return length > 0;
       return sumOf(one, index) !== sumOf(other, namesake);
     });
-  const come = onlyIn(next, delta.indexes, old);
+  const come = onlyIn(next, delta.indexes, old, delta.runs);
   const moves = new Map<number, string>();
-  const gone = new Set(come.length > 0 ? onlyIn(old, delta.oldIndexes, next) : []);
+  const gone = new Set(come.length > 0 ? onlyIn(old, delta.oldIndexes, next, reversedRuns(delta.runs)) : []);
   for (const hintOf of HINTS) {
     const keyOf: Describe = (version, index) => `${contentOf(version, index)} ${hintOf(version, index)}`;
     const alike = Map.groupBy([...gone].reverse(), (index) => keyOf(old, index));

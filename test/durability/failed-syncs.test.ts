@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -210,6 +210,60 @@ test('a peer that keeps running after a failed sync loses no later change in a p
     ['a', 'b', 'd'],
   );
 });
+
+for (const when of ['while it runs', 'beside a reader', 'when it closes']) {
+  for (const lost of ['the WAL', 'the file']) {
+    test(`a peer's checkpoint that fails ${when} loses nothing, if pages of ${lost} were lost`, (t) => {
+      const disk = failingDisk(t);
+      if (!disk) return;
+      const path = join(disk.folder, 'peer.db');
+      let db = PeerDatabase.open(path);
+      const saved = new Map<string, Buffer>();
+      const save = (bytes: number) => {
+        const sha1 = randomBytes(20).toString('hex');
+        const metainfo = randomBytes(bytes);
+        db.saveContent({ sha1, folder: '/downloads', metainfo });
+        saved.set(sha1, metainfo);
+      };
+      const saveUnlessFailed = (bytes: number) => {
+        try {
+          db.withoutSyncs(() => save(bytes));
+        } catch (error) {
+          assert.match(String(error), DISK_ERROR);
+        }
+      };
+      if (lost === 'the WAL') disk.failWrites();
+      db.withoutSyncs(() => save(3_000_000));
+      const reader = when === 'beside a reader' ? new DatabaseSync(path, { readOnly: true }) : undefined;
+      reader?.exec('BEGIN; SELECT count(*) FROM CONTENT');
+      // This fills the WAL.
+      if (when !== 'when it closes') db.withoutSyncs(() => save(2_000_000));
+      if (lost === 'the file') {
+        disk.sync();
+        disk.failWrites();
+      }
+      if (when === 'when it closes') db.close();
+      else saveUnlessFailed(1);
+      if (reader && lost === 'the file') {
+        // The reader has allowed only a part of the checkpoint, which SQLite does not sync.
+        spawnSync('sync', [path]);
+        reader.exec('COMMIT');
+      }
+      disk.repair();
+      if (when === 'when it closes') db = PeerDatabase.open(path);
+      // Linux may report a lost page only now.
+      for (let tries = 0; tries < 2; tries++) saveUnlessFailed(1);
+      for (const bytes of [1, 5_000_000, 1]) save(bytes);
+      disk.losePower(() => [reader, db].map((each) => each?.close()));
+
+      using after = new DatabaseSync(path);
+      assert.equal(after.prepare('PRAGMA integrity_check').get()?.integrity_check, 'ok');
+      const rows = after.prepare('SELECT * FROM TORRENT').all().map(Object.values);
+      assert.equal(rows.length, saved.size);
+      for (const [sha1, bytes] of rows) assert.ok(saved.get(sha1)?.equals(bytes), sha1);
+    });
+  }
+}
 
 test('backup and restore fail on a failing disk, and otherwise their files survive a power cut', async (t) => {
   const disk = failingDisk(t);

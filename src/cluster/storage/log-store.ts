@@ -10,7 +10,7 @@ import {
   StorageError,
   storageError,
 } from '../../runtime/files/sqlite-file.ts';
-import { dropCachedPages } from '../../runtime/files/wal-file.ts';
+import { forgetCheckpoints } from '../../runtime/files/wal-file.ts';
 import { LogFailedError, type MemberId } from '../replicated-log.ts';
 import { entryChecksum } from './entry-checksum.ts';
 import type { LogEntry } from './log-entry.ts';
@@ -320,9 +320,9 @@ export class LogStore {
       return;
     }
     // Closing tries another checkpoint, which may fail too.
-    dropCachedPages(this.#path);
+    forgetCheckpoints(this.#path);
     closeQuietly(this.#db);
-    dropCachedPages(this.#path);
+    forgetCheckpoints(this.#path);
   }
 
   #transaction(body: () => void, durability: 'synced' | 'unsynced' = 'synced'): void {

@@ -6,7 +6,7 @@ import { systemReason } from './file-problem.ts';
 import { makeFolder } from './make-folder.ts';
 import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from './private-files.ts';
 import { refusesLocks } from './refused-locks.ts';
-import { dropCachedPages, forgetCheckpoints, rewriteWal } from './wal-file.ts';
+import { forgetCheckpoints, rewriteWal } from './wal-file.ts';
 
 // Creates and opens the SQLite files of this program. A file of any other kind is recognized and refused.
 
@@ -179,7 +179,6 @@ export function closeKeepingWal(db: DatabaseSync, path: string): void {
   closeQuietly(db);
   closeQuietly(last);
   forgetCheckpoints(path);
-  dropCachedPages(path);
 }
 
 /**

@@ -1,6 +1,7 @@
 import {
   closeSync,
   constants,
+  existsSync,
   fdatasyncSync,
   fstatSync,
   openSync,
@@ -26,7 +27,7 @@ export function walBytes(path: string): number {
  *
  * After a failed sync, Linux keeps the lost pages in its cache and calls them clean, so no later sync writes them. SQLite reads
  * them, and appends to them. But after a power cut, its recovery stops at the gap, and drops all later commits. For lost pages of
- * the database itself, see `dropCachedPages`.
+ * the database itself, see `forgetCheckpoints`.
  * @param db the connection that writes `path`, outside of a transaction
  * @throws the error of SQLite or the system
  */
@@ -42,32 +43,22 @@ export function rewriteWal(db: DatabaseSync, path: string): void {
 }
 
 /**
- * Makes the next checkpoint copy the whole WAL again. Call this after a failed one, once the connections are closed.
+ * Makes the next checkpoint copy the whole WAL again. Call this after a failed one, which may have lost pages of the database.
  *
- * A checkpoint that a reader interrupts counts its pages as copied, without a sync. That count is in the `-shm` file, and lasts while any
- * program has the database open (sqlite.org/walformat.html, section 2.1).
+ * It runs `dd`, because Node has no call that drops cached pages, and because closing the `-shm` file in this process would release
+ * the locks of its connections.
  */
 export function forgetCheckpoints(path: string): void {
-  try {
-    const fd = openSync(`${realpathSync(path)}-shm`, 'r+');
-    try {
-      writeSync(fd, new Uint8Array(4), 0, 4, BACKFILL_OFFSET);
-    } finally {
-      closeSync(fd);
-    }
-  } catch {
-    // Without the file there is no count. The caller reports the failure of the disk.
-  }
-}
-
-/**
- * Call this after a failed checkpoint. The next one writes the lost pages of the database again, but not safely while they are in the
- * cache (see `writeDirectly`). Node has no call for this, and `dd` has.
- */
-export function dropCachedPages(path: string): void {
-  if (process.platform !== 'linux') return;
+  if (process.platform !== 'linux' || !existsSync(path)) return;
   const { spawnSync } = process.getBuiltinModule('node:child_process');
-  spawnSync('dd', [`if=${path}`, 'iflag=nocache', 'count=0'], { stdio: 'ignore' });
+  const dd = (...operands: string[]) => spawnSync('dd', operands, { stdio: 'ignore' });
+  // A checkpoint that a reader interrupts counts its pages as copied, without a sync. That count lasts while any program has the
+  // database open (sqlite.org/walformat.html, section 2.1).
+  const index = `${realpathSync(path)}-shm`;
+  if (existsSync(index))
+    dd('if=/dev/zero', `of=${index}`, 'bs=4', `seek=${BACKFILL_OFFSET / 4}`, 'count=1', 'conv=notrunc');
+  // Lost pages are not safely written again while they are in the cache; see `writeDirectly`.
+  dd(`if=${path}`, 'iflag=nocache', 'count=0');
 }
 
 const BACKFILL_OFFSET = 96;

@@ -59,6 +59,7 @@ export const PEER_FORMAT: SqliteFormat = {
   version: 1,
   pragmas: `PRAGMA busy_timeout = ${BUSY_MS};
     PRAGMA synchronous = FULL;
+    PRAGMA wal_autocheckpoint = 0;
     PRAGMA temp_store = MEMORY;`,
   schema: FIRST_TABLES,
   migrations: TABLE_STEPS,

@@ -5,7 +5,7 @@ import { join, relative, sep } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import type { FileRun } from '../../../bittorrent/files/file-runs.ts';
 import { type Clock, SYSTEM_CLOCK } from '../../../runtime/clock.ts';
-import { closeQuietly, openSqliteFile } from '../../../runtime/files/sqlite-file.ts';
+import { openSqliteFile } from '../../../runtime/files/sqlite-file.ts';
 import { withBytes } from '../../../runtime/free-buffer.ts';
 import type { SeedingRecord } from '../../base/seeding.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
@@ -584,7 +584,7 @@ export class PeerDatabase {
 
   /** May be called more than once. */
   close(): void {
-    if (this.#db.isOpen) closeQuietly(this.#db);
+    this.#sql.close();
   }
 
   #saveTorrent(sha1: string, metainfo: Uint8Array, replaces?: string): void {

@@ -1,9 +1,12 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
-import { storageError } from '../../../runtime/files/sqlite-file.ts';
-import { rewriteWal } from '../../../runtime/files/wal-file.ts';
+import { closeKeepingWal, closeQuietly, storageError } from '../../../runtime/files/sqlite-file.ts';
+import { forgetCheckpoints, rewriteWal } from '../../../runtime/files/wal-file.ts';
 import { PEER_FORMAT } from './database-format.ts';
 
 type SqlValue = string | number | Uint8Array | null;
+
+/** SQLite's own default, about 4 MiB. */
+const CHECKPOINT_PAGES = 1_000;
 
 /** Runs SQL in `peer.db`, and prepares each statement once. Methods throw `StorageError`. */
 export class Statements {
@@ -29,7 +32,7 @@ export class Statements {
   /** Like `transaction`, but passes on the errors of `act` as they are. */
   atomically<Result>(act: () => Result): Result {
     if (this.isInTransaction) return act();
-    this.#repairWal();
+    this.#prepareWrite();
     this.#exec('BEGIN IMMEDIATE');
     try {
       const result = act();
@@ -60,7 +63,7 @@ export class Statements {
 
   run(sql: string, ...values: SqlValue[]): void {
     this.#onWrite();
-    this.#repairWal();
+    this.#prepareWrite();
     this.guard(() => this.#prepare(sql).run(...values));
   }
 
@@ -74,10 +77,36 @@ export class Statements {
     }
   }
 
+  /** Closes the connection. Can be called twice. */
+  close(): void {
+    if (!this.#db.isOpen) return;
+    try {
+      if (!this.isInTransaction) this.#checkpoint();
+      closeQuietly(this.#db);
+    } catch {
+      // The WAL has every change, and the next run writes it again.
+      closeKeepingWal(this.#db, this.#path);
+    }
+  }
+
+  #prepareWrite(): void {
+    if (this.isInTransaction) return;
+    this.#repairWal();
+    const [{ log, checkpointed }] = this.all<{ log: number; checkpointed: number }>('PRAGMA wal_checkpoint(NOOP)');
+    if (log >= CHECKPOINT_PAGES && checkpointed < log) this.#checkpoint();
+  }
+
+  /** SQLite would hide the failure of a checkpoint that it starts itself. */
+  #checkpoint(): void {
+    this.#repairWal();
+    this.#exec('PRAGMA wal_checkpoint(PASSIVE)');
+  }
+
   /** A peer keeps running after a failed sync, which may also have lost earlier changes that had no sync of their own. */
   #repairWal(): void {
-    if (!this.#mayLackPages || this.isInTransaction) return;
+    if (!this.#mayLackPages) return;
     this.guard(() => rewriteWal(this.#db, this.#path));
+    forgetCheckpoints(this.#path);
     this.#mayLackPages = false;
   }
 

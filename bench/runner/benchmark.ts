@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { watchOthers } from '../cpu-use.ts';
 import { aligned } from '../table.ts';
 import { BUILD } from './folders.ts';
-import { installCheckout, LAUNCHER, type Subject } from './install.ts';
+import { installCheckout, type Subject } from './install.ts';
 import { flag, helpRows, type Options, option, PATH, parseOptions, UsageError, type Values } from './options.ts';
 import { Report } from './report.ts';
 
@@ -43,7 +43,7 @@ async function measure<Declared extends Options>(
   options: Values<Declared>,
 ): Promise<number> {
   check?.(options);
-  const { description, launcher = LAUNCHER } = await subject(options);
+  const { description, launcher } = await subject(options);
   // Programs with a new home folder then start as quickly as those of a user who has run them before.
   process.env.NODE_COMPILE_CACHE = join(BUILD, 'compiled');
   const report = new Report(description, options.json === true);

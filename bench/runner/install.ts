@@ -14,8 +14,8 @@ import { BUILD, scratchFolder } from './folders.ts';
 export interface Subject {
   /** For the header of the report. */
   readonly description: string;
-  /** Its bin/swarmkeeper, unless it runs in the benchmark's own process. */
-  readonly launcher?: string;
+  /** Its bin/swarmkeeper. */
+  readonly launcher: string;
 }
 
 const PACKAGES = join(BUILD, 'node_modules');
@@ -26,7 +26,7 @@ export const LAUNCHER = join(CHECKOUT, 'bin/swarmkeeper');
 const PAGES = 'dist/web/index.html';
 const AS_INSTALLED = 'built and laid out as npm installs it';
 
-export async function installCheckout(): Promise<Required<Subject>> {
+export async function installCheckout(): Promise<Subject> {
   await buildProgram();
   buildPages();
   if (isOutdated(join(CHECKOUT, 'package.json'), ['bin/*', 'dist/LICENSES.txt', PAGES, 'package.json'])) {
@@ -36,7 +36,7 @@ export async function installCheckout(): Promise<Required<Subject>> {
 }
 
 /** Builds a release from the git history. */
-export async function installRelease(release: Release): Promise<Required<Subject>> {
+export async function installRelease(release: Release): Promise<Subject> {
   const installed = join(PACKAGES, `swarmkeeper-${release.commit}`);
   if (!existsSync(join(installed, 'package.json'))) {
     const folder = scratchFolder();
@@ -51,19 +51,9 @@ export async function installRelease(release: Release): Promise<Required<Subject
 }
 
 /** Installs this checkout, and returns the launcher that the user has named, if any. */
-export async function checkoutOr(launcher: string | undefined): Promise<Required<Subject>> {
+export async function checkoutOr(launcher: string | undefined): Promise<Subject> {
   const checkout = await installCheckout();
   return launcher === undefined ? checkout : { description: launcher, launcher };
-}
-
-/** For a benchmark that imports the code that it measures. */
-export async function sources(): Promise<Subject> {
-  return { description: `${describeCheckout()}, its sources imported by the benchmark` };
-}
-
-export async function builtPages(): Promise<Subject> {
-  buildPages();
-  return { description: `${describeCheckout()}, its built pages` };
 }
 
 function buildPages(): void {

@@ -52,7 +52,6 @@ export function selection<Name extends string>(names: readonly Name[], help: str
 }
 
 export const POSITIVE = numbers('a positive number', (value) => value > 0);
-export const NOT_NEGATIVE = numbers('a number, 0 or more', (value) => value >= 0);
 export const COUNT = numbers('a whole number', (value) => Number.isInteger(value) && value >= 0);
 export const POSITIVE_COUNT = numbers('a whole number above 0', (value) => Number.isInteger(value) && value > 0);
 

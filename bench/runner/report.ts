@@ -22,7 +22,7 @@ export class Report {
   readonly #results: Record<string, unknown>;
   readonly #verdicts: Verdict[] = [];
   readonly #noise: string[] = [];
-  readonly #problems: { label: string; text: string }[] = [];
+  readonly #problems: string[] = [];
 
   /** Prints the header. @param program describes what is measured */
   constructor(program: string, isJson: boolean, print: (text: string) => void = console.log) {
@@ -77,8 +77,8 @@ export class Report {
   }
 
   /** Makes the exit code 1. */
-  wrong(text: string, label: 'WRONG' | 'GROWN' = 'WRONG'): void {
-    this.#problems.push({ label, text });
+  wrong(text: string): void {
+    this.#problems.push(text);
   }
 
   /** Runs one part of the benchmark, and names it on stderr. If it fails, that is WRONG, and the other parts still run. */
@@ -90,7 +90,7 @@ export class Report {
   /** @param others the share of one core that other programs used during the run */
   end(others: number): void {
     if (this.#isJson) {
-      const problems = this.#problems.map(({ text }) => text);
+      const problems = this.#problems;
       this.#print(JSON.stringify({ ...this.#results, verdicts: this.#verdicts, problems, others }));
       return;
     }
@@ -98,7 +98,7 @@ export class Report {
       this.noisy(`others took ${format(others * 100, 0)} % of a core on average; repeat on a quiet machine`);
     }
     const verdicts = this.#verdicts.map(({ target, value, met }) => [met ? 'met' : 'MISSED', target, format(value, 2)]);
-    const problems = this.#problems.map(({ label, text }) => `${label}: ${text}`);
+    const problems = this.#problems.map((text) => `WRONG: ${text}`);
     this.paragraph([...aligned(verdicts, 2), ...this.#noise, ...problems]);
   }
 }

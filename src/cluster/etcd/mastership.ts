@@ -270,7 +270,8 @@ export class Mastership {
       const found = result.succeeded ? value : result.read[0][0]?.value.toString();
       if (found === value) onTerm(record);
       this.heard(found, result.revision);
-      if (found === value) this.confirmed(value, result.sentAt);
+      // A mere read is no confirmation, because a challenge may have begun since that attempt.
+      if (result.succeeded) this.confirmed(value, result.sentAt);
       else {
         this.#campaignAt = now() + RETRY_MS;
         if (result.read[1][0]?.value.toString() !== known && this.#isFree) onBehind();

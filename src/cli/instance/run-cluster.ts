@@ -65,7 +65,7 @@ export interface InstancePlan {
 }
 
 const WATCH_MS = 500;
-/** The user waits for the first master, so the first looks follow each other more quickly. */
+/** The user waits for the first master, so the instances are polled more often at the start. */
 const FIRST_LOOKS = { count: 50, everyMs: 50 };
 /** Instances that have not joined the cluster of another machine after this time need help. */
 const JOINING_MS = 10_000;

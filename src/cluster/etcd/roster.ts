@@ -18,7 +18,7 @@ export interface Registration extends Incarnation {
   readonly lease: string | undefined;
   /** See `MemberFile.lock`. A stored registration may lack it. */
   readonly lock?: string;
-  /** As the master, it deletes challenges; see `Mastership`. Older programs ignore them. */
+  /** As the master, it deletes challenges; see `Mastership`. During a rolling upgrade, some instances lack this. */
   readonly deletesChallenges?: true;
 }
 

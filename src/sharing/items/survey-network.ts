@@ -21,7 +21,7 @@ export async function surveyNetwork(lookup: ClusterLookup) {
     await requester.open();
     const brief = requester.answersNow(BRIEF_MS).catch(() => false);
     const { signal } = new AbortController();
-    // From a cable, an access point delays at most the question. Any peer then answers within the least time of a list.
+    // On a wired machine, an access point can delay the question but not the answer, so `LISTEN_MS` is usually enough.
     const media = new Set(ownMedia(network.scope.clock).values());
     const isWired = media.has('wired') && !media.has('wireless');
     const { found, incomplete } = await listNearby(network, roster, signal, () => isWired || servesNetwork(requester));

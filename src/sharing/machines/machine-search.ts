@@ -77,7 +77,7 @@ export class MachineSearch {
   #seekings: readonly Seeking[] = [];
   #ticks = 0;
   #rounds = 0;
-  /** True if this search follows one without a break, and that one has found nobody outside the roster. */
+  /** True if this search directly follows another one that found nobody outside the roster. */
   #trustsRoster = false;
   /** `isComplete`, `hasRosterAnswered` and `slownessMs`, as the table's listeners know them. */
   #toldProgress = '';

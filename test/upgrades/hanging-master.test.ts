@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Stage, underLoad } from '../faults/stage.ts';
 import { EtcdNodes } from '../harness/etcd-nodes.ts';
 import { missingPrograms } from '../harness/programs.ts';
-import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
+import { DEFAULT_ELECTION_TIMEOUT_MS, SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
 import { programOf, releaseOf } from './releases.ts';
 
 /** A challenge would be decided within twice this time. */
@@ -19,6 +19,20 @@ async function upgradeSlaves(stage: Stage): Promise<void> {
     await stage.voters(3);
   }
 }
+
+test('a master of 0.8.0 that hangs is replaced by slaves with a shorter timeout, and then answers nothing', async (t) => {
+  const program = await programOf(releaseOf('0.8.0'));
+  await underLoad(t, { program, electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS }, async (stage) => {
+    await upgradeSlaves(stage);
+    const master = await stage.master();
+    master.pause();
+    await stage.serves();
+    master.resume();
+    await stage.voters(3);
+    await stage.serves();
+    assert.ok(stage.watch.sources.length > 1, 'another instance must have answered');
+  });
+});
 
 test('a master of 0.8.0 on etcd, which would ignore a challenge, gets none', {
   skip: missingPrograms('etcd'),

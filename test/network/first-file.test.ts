@@ -3,6 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingPrograms } from '../harness/programs.ts';
+import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
 import { DESKTOP, NO_UDP, REJECTING, setFirewall } from './firewall.ts';
 import { missingForLan } from './lan.ts';
 import { openMachines, said } from './two-machines.ts';
@@ -89,4 +90,15 @@ test('contents says when the tracker no longer answers, and still lists the neig
   assert.equal(code, 0);
   assert.match(stdout, /big\.iso/);
   assert.match(stderr, /no tracker answers \(the last one was at 10\.69\.0\.\d:6969\)/);
+});
+
+test('contents does not claim that nothing is shared, because a machine may be too slow', { skip }, async (t) => {
+  const place = await openMachines(t);
+  const { process } = await place.share();
+  process.kill('SIGSTOP');
+  const list = place.lan.run('b', 'env', [`XDG_DATA_HOME=${place.path('b')}`, SWARMKEEPER, 'contents']);
+  const { code, stdout, stderr } = await list.ended();
+  process.kill('SIGCONT');
+  assert.deepEqual([code, stdout], [0, '']);
+  assert.match(stderr, /^Found nothing in this network\./m);
 });

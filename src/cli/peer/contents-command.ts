@@ -88,8 +88,9 @@ export function contentsCommand() {
       if (!tracker && (printed === 0 || lastTracker)) printError(`swarmkeeper: ${withoutTracker(lastTracker)}`);
       // A tracker that has answered before may know of anything.
       if (printed === 0 && !json && (tracker || !lastTracker)) {
-        const where = tracker ? '' : ' in this network';
-        printError(`Nothing is shared yet${where}. Share something with \`swarmkeeper share PATH\` on any machine.`);
+        // Without a tracker, a machine may have been too slow to answer.
+        const result = tracker ? 'Nothing is shared yet' : 'Found nothing in this network';
+        printError(`${result}. Share something with \`swarmkeeper share PATH\` on any machine.`);
       }
     });
 }

@@ -21,6 +21,7 @@ import { parseBroker } from './broker-address.ts';
 import { BrokerConnection, type Publisher } from './broker-connection.ts';
 import { type JmsOptions, openJmsTransport } from './jms-transport.ts';
 import { decodeAnnouncement } from './messages.ts';
+import { Presence } from './presence.ts';
 import { networkAt } from './testing/test-network.ts';
 
 const key = generateMemberKey();
@@ -165,8 +166,11 @@ describe('members that talk through Artemis', { skip: missingArtemis() }, () => 
     t.after(() => slow.close());
     const held = [];
     await slow.subscribe(topic, (body) => held.push(Buffer.from(body)));
+    const announcing = t.mock.method(Presence.prototype, 'tellAll');
     const a = join(t, 'overtaken');
     await until(() => held.length > 0, 'the first datagram');
+    // After a newer datagram of a, even the first copy would be a replay.
+    t.mock.method(announcing.mock.calls[0].this, 'tellAll', () => true);
     const b = join(t, 'overtaken');
     await connected(a, b);
     const { counters } = b.transport;

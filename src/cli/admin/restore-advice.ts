@@ -62,20 +62,20 @@ function ownSteps({ folder, cluster, configured }: Restored, last: Launch | unde
   ];
 }
 
-/** Returns a line for each of the other members that this machine remembers. */
+/** Returns the steps of the other members that this machine remembers. Those with the same step share a line. */
 function stepsOfMembers({ launch, profiles }: PastLaunch, { clusterId }: Restored): string[] {
   const [own, ...others] = profiles;
   // The others could not join with the old key.
   if (forRestoredData(launch).up?.keyFile !== launch.up?.keyFile) return [];
   const target = { address: own.address, memberPort: lastingMemberPort(launch, own.memberPort), clusterId };
-  const names = new Map<string, string>();
+  const names = new Map<string, string[]>();
   for (const { id, name, address, launch: text } of others) {
     const member = { id, address, alive: false, launch: parseLaunch(text) };
     // One `up` starts all instances of its machine.
     if (address === own.address && member.launch?.up) continue;
-    names.set(plainText(howToChangeCluster(member, target)), name);
+    names.getOrInsert(plainText(howToChangeCluster(member, target)), []).push(name);
   }
-  const steps = Array.from(names, ([step, name]) => `  ${name}: ${step}`);
+  const steps = Array.from(names, ([step, each]) => `  ${each.join(', ')}: ${step}`);
   return steps.length === 0 ? [] : ['Then let the other instances join it, and copy its data:', ...steps];
 }
 

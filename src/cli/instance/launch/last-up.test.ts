@@ -95,6 +95,26 @@ test('`restore` names the way in which the machine ran the old cluster', async (
   assert.equal(next(), 'Next: start it with `systemctl start films`.');
 });
 
+test('`restore` names every other machine, also if they need the same command', async (t) => {
+  const { root } = await machine(t);
+  const cluster = 'a-cluster-of-this-test';
+  const data = join(root, 'old');
+  const profiles = ['own', 'b', 'c', 'd'].map((name, i) => {
+    const keyFile = join(root, name === 'd' ? 'other.key' : 'cluster.key');
+    writeFileSync(keyFile, '');
+    const launch = JSON.stringify({ ...launchOfUp({ folder: data, keyFile }), cluster, data });
+    return { id: name, boot: 1, name, address: `192.0.2.${i + 1}`, clientPort: 6969, memberPort: 6968, launch };
+  });
+  mkdirSync(data);
+  writeFileSync(join(data, 'log.db'), '');
+  writeFileSync(join(data, PROFILES_FILE), encodeProfiles(profiles));
+  const steps = nextSteps({ folder: join(root, 'new'), cluster, clusterId: randomUUID(), configured: undefined });
+  assert.deepEqual(
+    steps.slice(2).map((line) => line.split(':')[0].trim()),
+    ['b, c', 'd'],
+  );
+});
+
 test("another user's folder suggests no command", { skip: process.platform === 'win32' }, async (t) => {
   const { home, ran } = await machine(t);
   ran(join(home, '1'), launchOf());

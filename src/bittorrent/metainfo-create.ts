@@ -119,7 +119,7 @@ export interface MetainfoFields {
   /** URLs by tier (BEP 12). */
   readonly trackers?: readonly (readonly string[])[];
   /** URLs of web servers that have the files (BEP 19). */
-  readonly webSeeds?: readonly string[];
+  readonly webSeeds?: readonly string[] | undefined;
   readonly comment?: string | undefined;
   readonly createdBy?: string | undefined;
   /** Seconds since 1970. */

@@ -69,6 +69,15 @@ test('the peer seeds a folder despite an allow-list, also after a restart, and u
   assert.deepEqual([info.files.length, comment, webSeeds, creationDate], [1, 'Nightly', [fields[1]], undefined]);
   const [again] = (await publish()).events('torrent');
   assert.deepEqual([again.sha1, again.outcome], [sha1, 'unchanged']);
+  const fieldsAfter = async (...args: string[]) => {
+    succeeded(await user.change('publish', user.path('nightly'), ...args));
+    const served = await fetchTorrent(url);
+    return [served.comment, served.webSeeds];
+  };
+  assert.deepEqual(await fieldsAfter('--web-seed', 'http://127.0.0.1:2/'), ['Nightly', ['http://127.0.0.1:2/']]);
+  assert.deepEqual(await fieldsAfter('--comment', ''), [undefined, ['http://127.0.0.1:2/']]);
+  succeeded(await user.change('retire', String(sha1)));
+  assert.deepEqual(await fieldsAfter(), [undefined, []]);
 
   await user.tell('stop');
   await waitFor('its farewell', async () => (await seedersOf(sha1)) === 0);

@@ -58,8 +58,9 @@ export interface PathPublication extends Publication {
 }
 
 export interface PublishPathOptions extends SourceChoices, Pick<ShareOptions, 'onFound' | 'onProgress' | 'signal'> {
-  /** URLs of web servers that have the files too (BEP 19). */
+  /** URLs of web servers that have the files too (BEP 19). Default: those of the published torrent. */
   readonly webSeeds?: readonly string[] | undefined;
+  /** Default: that of the published torrent. */
   readonly comment?: string | undefined;
   /** Needed for a private tracker: the passkey with which the peer seeds. It is not published. */
   readonly passkey?: string | undefined;

@@ -5,8 +5,8 @@ import { resolve } from 'node:path';
 import { webUrl } from '../../bittorrent/bep19.ts';
 import { parseMagnet } from '../../bittorrent/magnet.ts';
 import { MAX_COMMENT_CHARACTERS } from '../../bittorrent/metainfo.ts';
-import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
-import { CodedError } from '../../runtime/coded-error.ts';
+import { encodeMetainfo, type MetainfoFields } from '../../bittorrent/metainfo-create.ts';
+import { CodedError, codeOf } from '../../runtime/coded-error.ts';
 import { pathOf, withCopies } from '../../sharing/base/listed-entries.ts';
 import type { ContentStatus, LeftOut, PeerControl, SharedContent } from '../../sharing/base/peer-control.ts';
 import { firstPaths, isMissing } from '../../sharing/items/share/left-out.ts';
@@ -82,18 +82,26 @@ export class PathPublisher {
   /** If a new item is refused, the peer must not keep offering it. */
   async #publishShared({ id, sha1, leftOut }: SharedContent, options: PathOptions): Promise<Publication> {
     const { client, peer } = this.#parts;
-    const { webSeeds = [], comment, wait } = options;
     try {
       requireWhole(leftOut);
       const shared = await peer.torrent(sha1);
       requireTorrentSize(shared.length);
       // Without the peer's trackers, which may contain its passkey.
-      const torrent = encodeMetainfo(rawInfoOf(shared).bytes, { webSeeds, comment });
-      return await client.publish(torrent, { wait });
+      const torrent = encodeMetainfo(rawInfoOf(shared).bytes, await this.#fieldsOf(sha1, options));
+      return await client.publish(torrent, { wait: options.wait });
     } catch (error) {
       if (!this.#before.has(id)) await peer.remove(id);
       throw error;
     }
+  }
+
+  /** A torrent that is published already keeps the fields that the options leave out. */
+  async #fieldsOf(sha1: string, { webSeeds, comment }: PathOptions): Promise<MetainfoFields> {
+    const known = await this.#parts.client.torrent(sha1).catch((error) => {
+      if (codeOf(error) !== 'NOT_FOUND') throw error;
+    });
+    const kept = known?.retiredAt === null ? known : undefined;
+    return { webSeeds: webSeeds ?? kept?.webSeeds, comment: (comment ?? kept?.comment) || undefined };
   }
 
   /** A path has one content for each audience, and anybody can get the public one. Returns what the user must know. */

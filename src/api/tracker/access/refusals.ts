@@ -36,7 +36,7 @@ function aboutViewers(caller: Caller, rules: RulesInForce): string {
 function causeFor({ rights, origin }: Caller, { closedBy }: RulesInForce): string {
   if (origin.address === undefined) return 'this request seems to come through a proxy or tunnel';
   if (rights === 'viewer') return 'only named viewers may read the addresses of peers';
-  return closedBy === undefined ? 'only machines in its own network may read this tracker' : CAUSES[closedBy];
+  return closedBy === undefined ? 'public addresses and the router may not read this tracker' : CAUSES[closedBy];
 }
 
 const CAUSES = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
@@ -38,4 +38,11 @@ test('a failure in a test, a hook or an import fails the group, and later files 
 
 test('a file that ends the process fails the group', () => {
   assert.equal(run('process.exit(0);', SECOND).status, 1);
+});
+
+test('the temporary folders of all files are removed, even after a failure', () => {
+  const helper = JSON.stringify(import.meta.resolve('../../src/runtime/testing/storage-faults.ts'));
+  const text = `import { temporaryFolder } from ${helper}; test('a', () => note(temporaryFolder()));`;
+  const { steps } = run(text, text, `${text} test('b', () => missing);`);
+  assert.deepEqual(steps.map(existsSync), [false, false, false]);
 });

@@ -1,8 +1,6 @@
 import { resolve } from 'node:path';
 import { describe } from 'node:test';
 import { pathToFileURL } from 'node:url';
-// Its hook removes the temporary folders of all files, so it must not belong to the first file that imports it.
-import '../../src/runtime/testing/storage-faults.ts';
 import { noteCost } from './file-cost.ts';
 import { restartDeadline } from './file-deadline.ts';
 

@@ -17,19 +17,18 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { after, type TestContext } from 'node:test';
+import type { TestContext } from 'node:test';
 
 // Real faults for tests of all code that stores files: full or read-only disks and damaged bytes.
 
 const folders: string[] = [];
 
-// Clean up after all tests of the file rather than after each one. Hooks run in the order in which they were added, and a test
-// may still need its files while it closes them.
-after(() => {
+// A test may still need its files in its own hooks. And where files share a process, `after` would run only after the first file.
+process.on('exit', () => {
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });
 });
 
-/** Creates a folder that is removed after all tests of the file have ended. */
+/** Creates a folder that is removed when the process ends. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'swarmkeeper-'));
   folders.push(folder);

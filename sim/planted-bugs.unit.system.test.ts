@@ -13,7 +13,15 @@ const SLOW_BUGS = [
   'credit-exceeds-promise',
 ];
 /** The search for these begins at a seed that is known to find them. `npm run sim -- --bug NAME` prints one. */
-const FIRST_SEEDS: Readonly<Record<string, number>> = { 'log-compared-by-length': 896, 'lease-uses-own-timeout': 135 };
+const FIRST_SEEDS: Readonly<Record<string, number>> = {
+  'log-compared-by-length': 896,
+  'wiped-keeps-identity': 12,
+  'change-too-early': 14,
+  'learner-counted': 11,
+  'promise-broken': 21,
+  'shorter-promise-not-told': 56,
+  'lease-uses-own-timeout': 143,
+};
 
 describe('the simulation', () => {
   for (const [name, { rule, concerns = {}, wipedKeepsIdentity = false }] of Object.entries(BUGS)) {

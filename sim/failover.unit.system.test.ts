@@ -5,9 +5,10 @@ import { emptyDisk } from '../src/cluster/consensus/effects.ts';
 import type { Event } from '../src/cluster/consensus/events.ts';
 import { membershipOf } from '../src/cluster/consensus/membership.ts';
 import { Random } from '../src/runtime/testing/random.ts';
+import { scaled } from '../src/runtime/testing/variants.ts';
 import { Timeline } from './timeline.ts';
 
-const SEEDS = 200;
+const SEEDS = scaled({ usual: 60, soak: 200 });
 const DISK_MS = 5;
 const NETWORK_MS = 0.15;
 
@@ -116,7 +117,7 @@ describe('a machine on which every write is slow', () => {
   for (const diskMs of [200, 400, 700, 3_000]) {
     it(`elects another master after a few writes of ${diskMs} ms, since no member campaigns while others write their votes`, () => {
       for (const end of ['killed, and its connections close', 'silent'] as const) {
-        const worst = Math.max(...Array.from({ length: 50 }, (_, i) => gap(i + 1, end, { slowDiskMs: diskMs })));
+        const worst = Math.max(...Array.from({ length: SEEDS / 4 }, (_, i) => gap(i + 1, end, { slowDiskMs: diskMs })));
         assert.ok(worst <= 4 * diskMs + 500, `${end}: ${worst}`);
       }
     });

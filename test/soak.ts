@@ -41,7 +41,7 @@ const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
   properties: (seed) => runFiles(importing(unitTests, 'fast-check'), 2, { env: { FAST_CHECK_SEED: String(seed) } }),
   discovery: (seed) =>
     runFiles(importing(unitTests, '/testing/test-network.ts').filter(isOfPeer), 2, { env: { SEED: String(seed) } }),
-  stories: (seed) => runFiles(importing(unitTests, '/simulate.ts'), 2, { env: { SEED: String(seed) } }),
+  stories: (seed) => runFiles(importing(unitTests, '/simulate.ts'), 2, { env: { ...VARIANTS, SEED: String(seed) } }),
   // These kill real processes, so no seed can repeat them exactly.
   kills: () =>
     runFiles(importing(systemTests, '/rounds.ts'), 1, {
@@ -123,7 +123,7 @@ console.log(`\nNothing failed in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}.
 function helpersOf(path: string, found = new Set<string>()): Set<string> {
   for (const [, relative] of sourceOf(path).matchAll(/^import (?!type )[^;]*'(\.[^']*)';/gm)) {
     const helper = join(dirname(path), relative);
-    if (/^test\/|\/testing\/|\.conformance\.ts$/.test(helper) && !found.has(helper))
+    if (/^(?:test|sim)\/|\/testing\/|\.conformance\.ts$/.test(helper) && !found.has(helper))
       helpersOf(helper, found.add(helper));
   }
   return found;

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
-import { scaled } from '../../src/runtime/testing/variants.ts';
+import { inSoak, scaled } from '../../src/runtime/testing/variants.ts';
 import { Simulator } from './simulator.ts';
 
 const simulator = new Simulator({ isHollow: true });
@@ -22,7 +22,7 @@ describe('A room of laptops', () => {
   const laptops = { ...room, machines, laptops: machines };
 
   it('takes its data from a wired sender, so that it crosses the air once', async () => {
-    const { airCopies, times } = await simulator.runSwarm({ ...laptops, machines: 30, laptops: 30 });
+    const { airCopies, times } = await simulator.runSwarm(laptops);
     assertAtMost('copies on the air', airCopies, 1.1);
     assertAtMost('the last machine', Math.max(...times), 1.1);
   });
@@ -102,7 +102,7 @@ describe('Text', () => {
 
   for (const variant of [
     { job: 'send' },
-    { job: 'get' },
+    ...inSoak({ job: 'get' }),
     { job: 'share', hasFirewalls: true },
     { job: 'follow', changedOneIn: 2 },
   ]) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, it } from 'node:test';
-import { scaled } from '../../src/runtime/testing/variants.ts';
+import { inSoak, scaled } from '../../src/runtime/testing/variants.ts';
 import { Simulator } from './simulator.ts';
 
 const simulator = new Simulator({ isHollow: true });
@@ -85,15 +85,16 @@ it('serves machines that cannot reach each other, a second later at most', async
   }
 });
 
-it('needs few writes for each piece that it sends to thirty machines', async () => {
-  const { times, writesEach } = await simulator.runSwarm({ ...swarm, machines: 30, job: 'send' });
+it('needs few writes for each piece that it sends to a crowd', async () => {
+  const machines = scaled({ usual: 16, soak: 30 });
+  const { times, writesEach } = await simulator.runSwarm({ ...swarm, machines, job: 'send' });
   assert.ok(Math.max(...times) < 1.35, `the last machine took ${Math.max(...times)} times the bound`);
   assert.ok(writesEach < 7, `each machine wrote ${writesEach} times for each piece`);
 });
 
 it('sends thirty followers about one copy, even if some of them begin late', async () => {
   const followers = { seed: 1, job: 'follow', machines: 30, bytes: 16 * MIB, bytesPerSecond: 25_000_000 } as const;
-  for (const spreadMs of [100, 300]) {
+  for (const spreadMs of [...inSoak(100), 300]) {
     const { seederCopies } = await simulator.runSwarm({ ...followers, spreadMs });
     assert.ok(seederCopies < 1.1, `within ${spreadMs} ms: the publisher sent ${seederCopies} copies`);
   }
@@ -103,7 +104,7 @@ const update = { ...swarm, changedOneIn: 16, bytesPerSecond: 10_000_000 };
 
 it('sends an update about once, whether the machines start together or one after the other', async () => {
   for (const spreadMs of [1, 1_000]) {
-    const { times, seederCopies } = await withPayload.runSwarm({ ...update, spreadMs });
+    const { times, seederCopies } = await withPayload.runSwarm({ ...update, ...fewer, spreadMs });
     assert.ok(Math.max(...times) < 3, `the last machine took ${Math.max(...times)} times the bound`);
     assert.ok(seederCopies < 1.2, `the seeder sent ${seederCopies} copies`);
   }

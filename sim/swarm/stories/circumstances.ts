@@ -1,5 +1,6 @@
 // A nightly job must have the same outcome whatever else happens during the day.
 
+import { inSoak } from '../../../src/runtime/testing/variants.ts';
 import type { Program } from '../scenario/program.ts';
 import { simulatedRelease } from '../simulated-system.ts';
 import type { Lab } from './lab.ts';
@@ -17,13 +18,13 @@ export const releases = new Map<string, Program['open']>();
 for (const version of ['0.6.0', '0.7.0', '0.8.0'])
   releases.set(version, await simulatedRelease(await sourceOf(releaseOf(version))));
 
-/** Tells a story alone, among hand-outs, and with an upgrade of all machines after its first night. */
+/** Tells a story among hand-outs, and with an upgrade of all machines after its first night. The soak also tells it alone. */
 export function nightly(name: string, story: (lab: Lab, day: Day) => Promise<void>): void {
-  simulate(name, (lab) => story(lab, async () => {}));
+  for (const quietDay of inSoak(async () => {})) simulate(name, (lab) => story(lab, quietDay));
   simulate(`among hand-outs, ${name}`, (lab) => story(lab, (...programs) => handOut(lab, programs)));
-  for (const [version, release] of releases) {
+  for (const version of ['0.6.0', ...inSoak('0.7.0'), '0.8.0']) {
     simulate(`after ${version}, ${name}`, (lab) => {
-      lab.release = release;
+      lab.release = releases.get(version)!;
       return story(lab, () => lab.upgrade());
     });
   }

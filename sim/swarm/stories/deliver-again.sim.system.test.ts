@@ -1,6 +1,7 @@
 // `update` and `keepEdits` mean the same for `send` and for `share --to`.
 
 import assert from 'node:assert/strict';
+import { inSoak } from '../../../src/runtime/testing/variants.ts';
 import { NOTICED_MS, offersOf } from './exam.ts';
 import { simulate } from './simulate.ts';
 
@@ -8,6 +9,7 @@ const UPDATE = { update: true };
 const KEEP = { keepEdits: true };
 const KEPT = { kept: 1, setAside: 0 };
 const RENAMED = { kept: 0, setAside: 1 };
+const SHEETS = ['exam', 'exam/sheet'];
 const KEYS = { 'with a key': {}, 'without a key': { key: null } };
 
 /** A teacher who delivers `/home/exam` to the label `room`, and the first pupil. */
@@ -47,7 +49,9 @@ async function room(lab, verb, settings = {}) {
 
 for (const verb of ['send', 'share']) {
   for (const [keyText, settings] of Object.entries(KEYS)) {
-    for (const sheet of ['exam', 'exam/sheet']) {
+    // In CI, each verb and each kind of key meets both a file and a folder.
+    const [usual, other] = (verb === 'send') === (settings.key === null) ? SHEETS : SHEETS.toReversed();
+    for (const sheet of [usual, ...inSoak(other)]) {
       simulate(`${verb} ${keyText}: the option of each day decides about an edit of ${sheet}`, async (lab) => {
         const { teacher, pupil, publish, edit, read, deliver } = await room(lab, verb, settings);
         const days = [

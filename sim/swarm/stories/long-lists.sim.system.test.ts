@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { inSoak } from '../../../src/runtime/testing/variants.ts';
 import { simulate } from './simulate.ts';
 
 const path = '/home/data';
@@ -16,7 +17,7 @@ async function sender(lab, options?) {
   return teacher;
 }
 
-for (const command of ['send', 'share']) {
+for (const command of ['send', ...inSoak('share')]) {
   simulate(`${command}: a list that travels for a minute is no stall on either side`, async (lab) => {
     const teacher = await sender(lab);
     const anna = await lab.add('anna', { bytesPerSecond: 15_000 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { freezableDisk } from '../../src/runtime/testing/storage-faults.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startArtemis } from '../harness/brokers/artemis.ts';
 import { missingArtemis } from '../harness/programs.ts';
@@ -75,7 +76,9 @@ function playFaults(t: TestContext, args: readonly string[]): Promise<void> | un
 
 test('--commit all', (t) => playFaults(t, []));
 
-test('--commit all through a broker', { skip: missingArtemis() }, async (t) => {
-  await using broker = await startArtemis();
-  await playFaults(t, ['--broker', broker.url, '--broker-login-file', broker.loginFile]);
-});
+for (const startBroker of inSoak(startArtemis)) {
+  test('--commit all through a broker', { skip: missingArtemis() }, async (t) => {
+    await using broker = await startBroker();
+    await playFaults(t, ['--broker', broker.url, '--broker-login-file', broker.loginFile]);
+  });
+}

@@ -6,7 +6,7 @@ import { DEFAULT_ELECTION_TIMEOUT_MS } from '../harness/start-swarmkeeper.ts';
 import { LOAD } from './load-level.ts';
 import { underLoad } from './stage.ts';
 
-const KILLS = rounds(scaled({ usual: 5, soak: 15 }));
+const KILLS = rounds(scaled({ usual: 3, soak: 15 }));
 /** Maximum number of announces between two kills. If there are none, the next kill interrupts the election. */
 const MOST_ANNOUNCES = Math.min(LOAD.mostBetweenFaults, 150);
 

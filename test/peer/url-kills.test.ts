@@ -9,7 +9,7 @@ import { RandomServer } from '../../src/sharing/urls/testing/random-server.ts';
 import { TestSite } from '../../src/sharing/urls/testing/test-site.ts';
 import { openStage } from './url-stage.ts';
 
-const SEEDS = Number(process.env.URL_SEEDS ?? scaled({ usual: 8, soak: 100 }));
+const SEEDS = Number(process.env.URL_SEEDS ?? scaled({ usual: 4, soak: 100 }));
 /** Those below are in the unit tests, without a process of their own. */
 const FIRST_SEED = 1_001;
 const RUN_MS = 120_000;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { trimLog } from '../faults/trim-log.ts';
 import { startArtemis } from '../harness/brokers/artemis.ts';
@@ -37,7 +38,8 @@ const ENGINES = {
   },
 };
 
-for (const [name, { skip, open }] of Object.entries(ENGINES)) {
+for (const name of ['its own log', ...inSoak('a broker'), 'etcd']) {
+  const { skip, open } = ENGINES[name];
   test(`a cluster with ${name} keeps its catalogue through a new instance, a new master and a backup`, {
     skip,
   }, async () => {

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { DownloadsSchema, TorrentSchema } from '../../src/api/catalogue-schemas.ts';
 import { ClusterSchema } from '../../src/api/schemas.ts';
 import { parseMagnet } from '../../src/bittorrent/magnet.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { slowly } from '../clients/slowly.ts';
 import { otherUserMissing } from '../harness/other-user.ts';
@@ -17,6 +18,8 @@ import { type LinkKind, VISITORS, type Visitor, Visitors } from './visitors.ts';
 
 const MACHINES = ['one', 'two', 'three'];
 const [PUBLISHER, ...FOLLOWERS] = MACHINES;
+/** At the third cut, both remaining seeders have been restarted. */
+const VICTIMS = scaled({ usual: MACHINES.slice(0, 2), soak: MACHINES });
 /** One row for each power cut. */
 const LINKS: Record<Visitor, LinkKind>[] = [
   { libtorrent: 'Magnet link', transmission: 'Torrent file', aria2: 'Torrent file' },
@@ -85,8 +88,7 @@ test('strangers get a release whichever machine has no power, and each download 
   };
   await Promise.all(MACHINES.map(assertCounts));
 
-  // At the last cut, both remaining seeders have been restarted.
-  for (const [round, victim] of MACHINES.entries()) {
+  for (const [round, victim] of VICTIMS.entries()) {
     const living = MACHINES.filter((name) => name !== victim);
     const page = urlOf(living[round % living.length], '/torrents/');
     await using visitors = new Visitors(lan, folder.path);

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { SWARMKEEPER, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { Stage } from '../peer/stage.ts';
@@ -53,7 +54,7 @@ async function farm(t, verb) {
   return { start, stop, upgrade, attempt, deliver, texts, kept: () => texts('app *').sort() };
 }
 
-for (const verb of ['send', 'share']) {
+for (const verb of ['send', ...inSoak('share')]) {
   test(`${verb}: nightly updates of 0.6.0 continue after the upgrade`, async (t) => {
     const { upgrade, deliver, kept } = await farm(t, verb);
     await deliver('1', 'one', '--update');
@@ -66,7 +67,9 @@ for (const verb of ['send', 'share']) {
     await deliver('3', 'five', '--update');
     assert.deepEqual(kept(), ['two']);
   });
+}
 
+for (const verb of ['share', ...inSoak('send')]) {
   test(`${verb}: a stored update of 0.6.0 keeps the files of another folder after the upgrade`, async (t) => {
     const { start, stop, upgrade, attempt, deliver, texts, kept } = await farm(t, verb);
     await deliver('2025', 'wedding');

@@ -98,7 +98,9 @@ test('the same holds with etcd', { skip: missingPrograms('etcd') }, async (t) =>
   await upgradeTogether(t, '0.7.0', ['--engine', 'etcd', '--etcd', etcd.urls.join(',')]);
 });
 
-test('the same holds with a broker', { skip: missingArtemis() }, async (t) => {
-  await using broker = await startArtemis();
-  await upgradeTogether(t, '0.7.0', ['--broker', broker.url, '--broker-login-file', broker.loginFile]);
-});
+for (const startBroker of inSoak(startArtemis)) {
+  test('the same holds with a broker', { skip: missingArtemis() }, async (t) => {
+    await using broker = await startBroker();
+    await upgradeTogether(t, '0.7.0', ['--broker', broker.url, '--broker-login-file', broker.loginFile]);
+  });
+}

@@ -103,8 +103,10 @@ it('sends thirty followers about one copy, even if some of them begin late', asy
 const update = { ...swarm, changedOneIn: 16, bytesPerSecond: 10_000_000 };
 
 it('sends an update about once, whether the machines start together or one after the other', async () => {
+  // The change has 1 MiB either way.
+  const size = scaled({ usual: { bytes: 4 * MIB, changedOneIn: 4 }, soak: update });
   for (const spreadMs of [1, 1_000]) {
-    const { times, seederCopies } = await withPayload.runSwarm({ ...update, ...fewer, spreadMs });
+    const { times, seederCopies } = await withPayload.runSwarm({ ...update, ...size, spreadMs });
     assert.ok(Math.max(...times) < 3, `the last machine took ${Math.max(...times)} times the bound`);
     assert.ok(seederCopies < 1.2, `the seeder sent ${seederCopies} copies`);
   }

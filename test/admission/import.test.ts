@@ -4,7 +4,6 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { MAX_LISTED } from '../../src/tracker/base/admission.ts';
 import { freePorts } from '../harness/free-ports.ts';
@@ -17,8 +16,6 @@ import { LAST_RELEASE, programOf } from '../upgrades/releases.ts';
 import { admission } from './command.ts';
 
 const COUNT = 100_000;
-/** How many info-hashes leave a full list when another replaces it. */
-const REPLACED = scaled({ usual: 20_000, soak: MAX_LISTED - 1 });
 
 const randomSha1s = (count: number): string[] =>
   randomBytes(20 * count)
@@ -74,17 +71,15 @@ test('a full list can replace another, and a longer one changes nothing', async 
   await using folder = await temporaryFolder();
   const file = join(folder.path, 'contents.txt');
   await using tracker = await startSwarmkeeper();
-  const imported = async (sha1s: readonly string[], ...args: string[]) => {
-    await writeFile(file, sha1s.join('\n'));
+  const imported = async (count: number, ...args: string[]) => {
+    await writeFile(file, randomSha1s(count).join('\n'));
     return await admission(tracker, 'import', file, ...args);
   };
-  const first = randomSha1s(MAX_LISTED - 1);
-  const second = first.slice(REPLACED).concat(randomSha1s(REPLACED + 1));
-  assert.equal((await imported(first)).code, 0);
-  assert.match((await imported(randomSha1s(2))).stderr, /would have 1048577 info-hashes.*nothing was changed/);
-  assert.match((await imported(second.concat(randomSha1s(1)), '--replace')).stderr, /more than 1048576 info-hashes/);
-  const [{ added, removed, size }] = (await imported(second, '--replace')).events;
-  assert.deepEqual([added, removed, size], [REPLACED + 1, REPLACED, MAX_LISTED]);
+  assert.equal((await imported(MAX_LISTED - 1)).code, 0);
+  assert.match((await imported(2)).stderr, /would have 1048577 info-hashes.*nothing was changed/);
+  assert.match((await imported(MAX_LISTED + 1, '--replace')).stderr, /more than 1048576 info-hashes/);
+  const [{ added, removed, size }] = (await imported(MAX_LISTED, '--replace')).events;
+  assert.deepEqual([added, removed, size], [MAX_LISTED, MAX_LISTED - 1, MAX_LISTED]);
   const oneMore = await new TrackerApi(tracker).request('POST', '/api/v1/admission/allow', { sha1s: randomSha1s(1) });
   assert.equal(oneMore.status, 409);
 });

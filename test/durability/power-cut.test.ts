@@ -10,7 +10,7 @@ import { rounds } from '../harness/rounds.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 
-const CUTS = rounds(scaled({ usual: 1, soak: 10 }));
+const CUTS = rounds(scaled({ usual: 2, soak: 10 }));
 
 async function cutUnderLoad(disk: FreezableDisk, load: AnnounceLoad, announces: number, env = process.env) {
   await using tracker = await startSwarmkeeper({ dataDir: join(disk.folder, 'data'), env });

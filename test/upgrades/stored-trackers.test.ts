@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { LEVELS, NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { readBackupHeader } from '../../src/tracker/db-manager/backup/read-backup.ts';
@@ -51,10 +50,7 @@ describe('with the log in etcd', { skip: missingPrograms('etcd') }, () => {
   });
   after(() => etcd.close());
 
-  const all = FIXTURES.filter(({ engine }) => engine === 'etcd');
-  // The keys are the same for both kinds, and the tests above read the entries and snapshots of each.
-  const oneOfEachLevel = [...new Map(all.map((fixture) => [fixture.level, fixture])).values()];
-  for (const fixture of scaled({ usual: oneOfEachLevel, soak: all })) {
+  for (const fixture of FIXTURES.filter(({ engine }) => engine === 'etcd')) {
     test(`the keys of a killed ${fixture.kind} cluster of ${fixture.release} open whole, also in a new instance`, async () => {
       await using folder = await temporaryFolder();
       const expected = unpack(fixture, folder.path);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Concerns } from '../src/cluster/consensus/concerns.ts';
+import { DEFAULT_TIMING } from '../src/cluster/consensus/config.ts';
 import { Stage } from '../src/cluster/consensus/testdata/transcript.ts';
 import { BUGS } from './bugs.ts';
 
@@ -93,9 +94,10 @@ describe('the default election timeout', () => {
     assertWithin(untilAnswering(cluster(DEFAULT).play('stall a'), ['b', 'c']), 150, 250);
   });
 
-  it('waits longer for a master whose heartbeat was late, until it has been punctual for five minutes', () => {
-    const stage = cluster(DEFAULT).play(...LATE_HEARTBEAT, 'live 290000');
-    assertUndisturbed(stage, 'stall a', 'live 240', 'resume a', 'live 301000');
+  it('waits longer for a master whose heartbeat was late, until it has been punctual for a while', (t) => {
+    t.mock.property(DEFAULT_TIMING, 'unsteadyMs', 10_000);
+    const stage = cluster(DEFAULT).play(...LATE_HEARTBEAT, 'live 9000');
+    assertUndisturbed(stage, 'stall a', 'live 240', 'resume a', 'live 11000');
     assertWithin(untilAnswering(stage.play('stall a'), ['b', 'c']), 150, 250);
   });
 

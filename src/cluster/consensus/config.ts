@@ -8,6 +8,8 @@ export interface Timing {
   readonly electionMinMs: number;
   /** Takes the place of `electionMinMs` while the master's messages arrive on time; see `Pace`. At most `electionMinMs`. */
   readonly steadyElectionMs: number;
+  /** After a late message of the master, `steadyElectionMs` does not apply for this long. */
+  readonly unsteadyMs: number;
   /**
    * A slave campaigns after a random silence in [electionMinMs, electionMaxMs]. A master without a quorum for
    * electionMaxMs steps down.
@@ -94,6 +96,7 @@ export const DEFAULT_TIMING: Timing = {
   heartbeatMs: 50,
   electionMinMs: 300,
   steadyElectionMs: 200,
+  unsteadyMs: 3_600_000,
   electionMaxMs: 450,
   graceMs: 0,
   leaseMs: 240,

@@ -16,7 +16,7 @@ import type { State } from './state.ts';
  *
  * Nearby members whose master is always on time go the other way. They promise only `steadyElectionMs`, and echo an earlier stamp, so
  * the lease shrinks with the promise. The master needs no knowledge of this, and may run any release. A busy machine delays heartbeats
- * a little far more often than it stalls for long. So one late heartbeat brings back the usual times, for several minutes.
+ * a little far more often than it stalls for long. So one late heartbeat brings back the usual times, for `unsteadyMs`.
  *
  * A wrong measurement can cost time, but it cannot give two masters a lease.
  */
@@ -74,7 +74,7 @@ export class Pace {
   get isSteady(): boolean {
     const { state, near } = this;
     if (this.distanceMs > 0 || near.steadyElectionMs === near.electionMinMs) return false;
-    return state.now > this.lateAt + UNSTEADY_MS;
+    return state.now > this.lateAt + near.unsteadyMs;
   }
 
   protected store(promiseLimitMs: number): void {
@@ -129,5 +129,3 @@ const FARTHEST_MS = 1_000;
 const LIMIT_STEP_MS = 100;
 /** A message of the master is late after a silence of this many heartbeats. */
 const LATE_HEARTBEATS = 2;
-/** The usual times apply for this long after a late message. */
-const UNSTEADY_MS = 300_000;

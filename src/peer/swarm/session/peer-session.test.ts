@@ -21,6 +21,7 @@ import {
   type PeerFeatures,
   REQUEST,
 } from '../../../bittorrent/peer-wire.ts';
+import { SYSTEM_RANDOM } from '../../../runtime/random-source.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { MemoryPeerNetwork } from '../../base/transport/testing/memory-peer-transport.ts';
@@ -85,6 +86,12 @@ async function seeding(t: TestContext, options: Partial<DownloadManagerOptions> 
   };
   return { download, visit };
 }
+
+/** The first rechoke comes after a second, and draws who gets the slot. With these options, the first leecher keeps it. */
+const oneSlot = () => ({
+  uploadSlots: 1,
+  scope: inProcessScope().child({ random: { ...SYSTEM_RANDOM, next: () => 0 } }),
+});
 
 const block = (piece: number, begin: number, length = BLOCK_BYTES): Block => ({ piece, begin, length });
 const bytesOf = ({ piece, begin, length }: Block) => {
@@ -189,7 +196,7 @@ describe('A seeder', { concurrency: 4 }, () => {
   });
 
   it('ignores requests while choking, and rejects them explicitly if the leecher supports that', async (t) => {
-    const { visit } = await seeding(t, { uploadSlots: 1 });
+    const { visit } = await seeding(t, oneSlot());
     const first = await visit();
     await waitFor('one is unchoked', () => first.heard.includes('unchoke'));
     const second = await visit();
@@ -204,7 +211,7 @@ describe('A seeder', { concurrency: 4 }, () => {
   });
 
   it('sends a few pieces once to a new leecher that is still choked', async (t) => {
-    const { visit } = await seeding(t, { uploadSlots: 1 });
+    const { visit } = await seeding(t, oneSlot());
     const first = await visit();
     await waitFor('one is unchoked', () => first.heard.includes('unchoke'));
     const second = await visit({}, '10.1.2.3');
@@ -221,7 +228,7 @@ describe('A seeder', { concurrency: 4 }, () => {
   });
 
   it('unchokes another leecher when the first loses interest', async (t) => {
-    const { visit } = await seeding(t, { uploadSlots: 1 });
+    const { visit } = await seeding(t, oneSlot());
     const first = await visit();
     await waitFor('one is unchoked', () => first.heard.includes('unchoke'));
     const second = await visit();

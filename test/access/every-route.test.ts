@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { RIGHTS, type Rights } from '../../src/api/schemas.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
-import { scaled } from '../../src/runtime/testing/variants.ts';
 import { startHaproxy, startNginx } from '../clients/reverse-proxies.ts';
 import { newCertificate, writeCertificate } from '../harness/certificate.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
@@ -16,7 +15,7 @@ import { TrackerApi } from '../harness/tracker-api.ts';
 import { missingForLan } from '../network/lan.ts';
 import { NetworkNamespace } from '../network/network-namespace.ts';
 import { ask, type Way } from './ask.ts';
-import { ROUTES, type Route, SHA1 } from './routes.ts';
+import { ROUTES, SHA1 } from './routes.ts';
 
 const TRACKER = '10.69.0.1';
 const NEIGHBOUR = '10.69.0.7';
@@ -85,19 +84,6 @@ function callersWith(operatorToken: string): Caller[] {
       [`the admin token behind ${proxy}`, through(port, VISITOR), admin, ADMIN_TOKEN],
     ]),
   ];
-}
-
-/** These show a caller's rights: each level has one, and the details of a content depend on the level. */
-const SAMPLE = [
-  'GET /api/v1/caller',
-  'GET /api/v1/contents/{sha1}',
-  'GET /api/v1/tables/PEER_INFO',
-  'GET /api/v1/users',
-].map((name) => ROUTES.find(({ operation }) => operation === name)!);
-
-/** TLS handshakes are costly. So CI asks for all routes through the proxies only where callers have the most levels of rights. */
-function routesFor(kind: Kind, way: Way): readonly Route[] {
-  return way.isHttps && kind !== 'limited' ? scaled({ usual: SAMPLE, soak: ROUTES }) : ROUTES;
 }
 
 /** Starts an instance, with a tunnel and the manual's proxies on its machine. Returns the operator's token. */
@@ -185,7 +171,7 @@ for (const kind of ['open', 'limited', 'private'] as const) {
       const rights = granted[kind] ?? 'stranger';
       // An administrator's changes remove this peer.
       assert.match((await ask(direct(NEIGHBOUR), announceOf(SHA1))).body, /8:interval/);
-      for (const route of routesFor(kind, way)) {
+      for (const route of ROUTES) {
         const isAllowed = RIGHTS.indexOf(rights) >= RIGHTS.indexOf(route.needs);
         const hasWrongToken = token === VIEWER_TOKEN && kind !== 'limited' && route.path === '/api/v1/caller';
         const expected = isAllowed && !hasWrongToken ? route.status : 401;

@@ -15,8 +15,8 @@ import type { State } from './state.ts';
  *   with a longer promise leaves (rule 1), and the next run keeps a promise of that length.
  *
  * Nearby members whose master is always on time go the other way. They promise only `steadyElectionMs`, and echo an earlier stamp, so
- * the lease shrinks with the promise. The master needs no knowledge of this, and may run any release. A busy machine delays heartbeats
- * a little far more often than it stalls for long. So one late heartbeat brings back the usual times, for `unsteadyMs`.
+ * the lease shrinks with the promise. The master needs no knowledge of this, and may run any release. On a busy machine, short delays
+ * are far more common than long stalls. So one late heartbeat brings back the usual times, for `unsteadyMs`.
  *
  * A wrong measurement can cost time, but it cannot give two masters a lease.
  */
